@@ -139,6 +139,7 @@ folder(
     .systemLibrary(name: "CCrypto"),
     .systemLibrary(name: "CZlib"),
     .systemLibrary(name: "CZstd"),
+    .systemLibrary(name: "CStemmer"),
     .systemLibrary(name: "CLinux"),
     library("Bytes", ["CLZ4", "CXXHash"]),
     library("Platform", ["CLinux", "Bytes"]),
@@ -151,7 +152,7 @@ folder(
     library("RecordLog", ["Bytes", "Platform"]),
     library("SortedTable", ["CZstd", "Bytes", "Platform"]),
     library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
-    library("SearchIndex", ["Bytes", "Platform"]),
+    library("SearchIndex", ["CStemmer", "Bytes", "Platform"]),
     library("Presence", ["Bytes", "ChatModel"]),
     library("BlobStore", ["Bytes", "Platform"]))
 

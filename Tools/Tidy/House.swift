@@ -27,7 +27,7 @@ enum House {
         "RecordLog": ["Platform"],
         "SortedTable": ["Platform", "CZstd"],
         "LSMTree": ["Platform", "RecordLog", "SortedTable"],
-        "SearchIndex": ["Platform"],
+        "SearchIndex": ["Platform", "CStemmer"],
         "Presence": ["ChatModel"],
         "BlobStore": ["Platform"],
         // Cluster

@@ -14,12 +14,12 @@ if [ "$(id -u)" = 0 ] && [ -n "${SUDO_USER:-}" ] && [ "$SUDO_USER" != root ]; th
 fi
 
 # Debian's packages by purpose. The first list is all that a build needs.
-packages=(git pkg-config binutils libc6-dev libgcc-12-dev libstdc++-12-dev libssl-dev liblz4-dev libzstd-dev libxxhash-dev libmimalloc-dev zlib1g-dev unicode-data bzip2 esbuild)
+packages=(git pkg-config binutils libc6-dev libgcc-12-dev libstdc++-12-dev libssl-dev liblz4-dev libzstd-dev libstemmer-dev libxxhash-dev libmimalloc-dev zlib1g-dev unicode-data bzip2 esbuild)
 test_packages=(openssl pebble python3 python3-venv)
 smoke_packages=(python3 procps)
 released_packages=(xz-utils)
 outside_packages=(openssl util-linux nginx apache2-bin media-types chromium ffmpeg libheif-examples libimage-exiftool-perl faketime gcc zbar-tools oathtool iproute2 prometheus-alertmanager curl)
-slow_outside_packages=(testssl.sh firefox-esr webkit2gtk-driver xvfb prometheus)
+slow_outside_packages=(testssl.sh firefox-esr webkit2gtk-driver xvfb prometheus snowball-data)
 command -v java >/dev/null || slow_outside_packages+=(default-jdk-headless)
 packaging_packages=(dpkg-dev xz-utils ca-certificates)
 clean_root_packages=(debootstrap pebble openssl iproute2 python3)

@@ -95,15 +95,17 @@ extension SegmentBuilder {
     ) {
         put(document) { give in
             content.reply?.withUnsafeBytes { give($0, 0) }
-            var first: UInt32 = 0
+            var (first, variants): (UInt32, UInt32) = (0, 0)
             func add(_ text: Span<UInt8>) {
                 let start = first
                 var last = start
-                text.withUnsafeBytes { text in
-                    tokenizer.tokenize(text) { word, position, _, _ in
-                        last = start &+ position
-                        give(word, last)
-                    }
+                tokenizer.tokenize(text) { word, position, _ in
+                    last = start &+ position
+                    give(word, last)
+                } variants: { term, _ in
+                    // No phrase asks for a variant term, so its position only has to be new.
+                    term.withUnsafeBytes { give($0, variants) }
+                    variants &+= 1
                 }
                 first = last &+ 2
             }

@@ -105,7 +105,9 @@ extension SearchIndexer {
         nameChildren(of: shard)
         do throws(SearchError) {
             try shard.open()
-            if shard.isScanning {
+            if shard.isRenewing {
+                notice("search index of shard \(shard.shard): other spellings of words are added")
+            } else if shard.isScanning {
                 notice(
                     "search index of shard \(shard.shard): it is made anew from the messages, "
                         + "because \(shard.rebuildReason)")
@@ -162,7 +164,7 @@ extension SearchIndexer {
     func scan() {
         let start = nowNs
         guard let shard = shards.first(where: { $0.isScanning && $0.dueNs <= start }),
-            case .scanning(let key) = shard.phase
+            let key = shard.scanKey
         else { return }
         guard hasRoom() else {
             scanDueNs = start &+ SearchLimits.pauseNsMin
@@ -183,7 +185,7 @@ extension SearchIndexer {
             if shard.pause(start) { tellTrouble(shard, error, "is gone on with") }
             return
         }
-        if shard.isWhole {
+        if !shard.isScanning {
             notice("search index of shard \(shard.shard): it is whole again")
             commit(shard)
         } else if shard.isTailFull {
@@ -246,7 +248,7 @@ extension SearchIndexer {
             report.openedBytes += contents.openedBytes
             report.deadDocuments += contents.deadDocuments
             report.tailEvents += shard.tailEvents
-            if !shard.isWhole {
+            if !shard.isWhole || shard.isRenewing {
                 report.indexing.append(
                     .init(
                         shard: shard.shard, slotsDone: shard.scannedSlots,

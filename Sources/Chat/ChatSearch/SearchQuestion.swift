@@ -12,7 +12,7 @@ struct SearchQuestion: ShardQuestion {
 
     let asker: UserID
     /// Its limit and cursor do not count.
-    let query: SearchQuery
+    private(set) var query: SearchQuery
     /// The asker's time, so that "today" is the same day everywhere.
     let nowMs: Milliseconds
     var count: Int
@@ -50,6 +50,9 @@ extension SearchQuestion {
             wantsEntries: try reader.readFlag(),
             after: try reader.readFlag() ? try SearchPosition(from: &reader) : nil,
             terms: try reader.readFlag() ? try SearchTerms(from: &reader) : nil)
+        while reader.remaining > 0, self.query.languages.count < SearchQuery.languagesMax {
+            self.query.languages.append(try reader.readText())
+        }
     }
 
     func write(to writer: inout ByteWriter) {
@@ -70,5 +73,6 @@ extension SearchQuestion {
         after?.write(to: &writer)
         writer.write(flag: terms != nil)
         terms?.write(to: &writer)
+        for language in query.languages { writer.write(text: language) }
     }
 }

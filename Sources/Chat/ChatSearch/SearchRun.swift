@@ -12,10 +12,12 @@ struct SearchRun {
     /// Hits that are looked at in one go when some may have to be passed over for want of a copy.
     private static let copiesMin = 64
 
-    private let query: SearchQuery
+    private var query: SearchQuery
     private let queries: Queries
     private let clock: any Clock
-    private let meaning: QueryMeaning
+    private var meaning: QueryMeaning
+    private let names: SearchNames
+    private let nowMs: Milliseconds
     /// What is searched: what words and operators say; with `copy`, also what may be a copy.
     private var expression: SearchExpression
     /// Set when messages that hold the query's text as it stands are hits whatever operators say.
@@ -63,7 +65,8 @@ struct SearchRun {
         view.isSealedNotSearched = try rights.conversations.contains {
             try queries.isEncrypted($0, for: asker)
         }
-        let names = SearchNames(asker, queries, searcher.names, rights.conversations)
+        nowMs = question.nowMs
+        names = SearchNames(asker, queries, searcher.names, rights.conversations)
         names.titles = question.terms?.titles ?? [:]
         meaning = Self.meaning(query, names, now: question.nowMs)
         titles = names.titles
@@ -85,7 +88,9 @@ struct SearchRun {
         )
         .sorted() {
             guard let shardView = searcher.views[shard] else { continue }
-            if !shardView.isWhole { view.isIndexing = true }
+            if !shardView.isWhole || shardView.isDated && !query.languages.isEmpty {
+                view.isIndexing = true
+            }
             snapshots.append(try shardView.stage.snapshot())
         }
         if searcher.unconfirmed.contains(where: { queries.isLocal($0) }) { view.isIndexing = true }
@@ -120,7 +125,8 @@ struct SearchRun {
         var compiler = QueryCompiler(
             senders: { names.users($0).map { SearchID($0) } },
             conversations: { names.conversations($0).map { SearchID($0) } },
-            offset: min(max(query.utcOffsetMinutes, -1_440), 1_440) * 60_000, now: now)
+            offset: min(max(query.utcOffsetMinutes, -1_440), 1_440) * 60_000, now: now,
+            languages: query.languages)
         var meaning = compiler.meaning(of: query.text)
         if let conversation = query.conversation, let seq = query.replyTo {
             let reply = SearchExpression.word(SearchDocuments.replyTerm(conversation, seq))
@@ -168,6 +174,47 @@ struct SearchRun {
             end: found.cursor == nil ? nil : position, atLeast: found.atLeast,
             isPartial: found.isPartial, isIndexing: found.isIndexing,
             isSealedNotSearched: found.isSealedNotSearched, notUnderstood: found.notUnderstood)
+    }
+
+    // MARK: Trying other words
+
+    /// What the query says, and the languages of its words.
+    var asked: (text: String, languages: [String]) { (query.text, query.languages) }
+
+    /// Whether another text has a hit, within the same rights and fields.
+    mutating func hasHit(_ text: String) throws -> Bool {
+        var other = query
+        other.text = text
+        return try firstHit(Self.meaning(other, names, now: nowMs).expression) != nil
+    }
+
+    /// A term as a message that the asker can read spells it; nil if no such message has it.
+    mutating func spelling(of term: [UInt8]) throws -> String? {
+        guard let hit = try firstHit(.word(term)), let mark = hit.highlights.first else {
+            return nil
+        }
+        return String(
+            decoding: hit.snippet.utf16.dropFirst(mark.start).prefix(mark.length), as: UTF16.self)
+    }
+
+    /// Finds the terms that are similar to some words.
+    mutating func findSimilar(_ words: inout [SimilarWords]) throws {
+        work /= 2
+        // Where the asker has left, the index has edits that they may not read. Such a word would
+        // take the place of another, and so confirm a guess.
+        let left = Set(former.keys.map { SearchID($0) })
+        let spans = (filter.spans ?? []).filter { !left.contains($0.conversation) }
+        try snapshot.findSimilar(&words, within: spans, workMax: work)
+    }
+
+    /// The newest hit of an expression. All tries share the work and the time of one search.
+    private mutating func firstHit(_ wanted: SearchExpression) throws -> SearchHitView? {
+        guard work > 0, clock.monotonicNanoseconds() < deadlineNs else { return nil }
+        var other = self
+        (other.query.sort, other.expression, other.meaning.expression) = (.newest, wanted, wanted)
+        other.highlighter = Highlighter(wanted)
+        defer { work = other.work }
+        return try other.collect(1).hits.first
     }
 
     // MARK: Searching
@@ -248,6 +295,11 @@ struct SearchRun {
             var looked = 0
             var dropped = 0
             for hit in found.hits.dropFirst(passed).prefix(most) where view.hits.count < limit {
+                // Marking the forms of many words in long texts takes its time too.
+                if looked > 0, !query.languages.isEmpty, clock.monotonicNanoseconds() >= deadlineNs
+                {
+                    break
+                }
                 position = hit.position
                 looked += 1
                 if let shown = try show(hit) {

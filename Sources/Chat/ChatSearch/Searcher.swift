@@ -11,6 +11,8 @@ import SearchIndex
 /// 1. For relevance or `in:`, the parts agree on their ``SearchTerms``.
 /// 2. A cursor by relevance is only a number, so they find the place of the last hit shown.
 /// 3. They send their hits behind that place.
+///
+/// If nothing is found, one more round asks for a ``Suggestion``.
 package struct Searcher: Sendable {
     let views: [GroupID: SearchShardView]
     let unconfirmed: [GroupID]
@@ -52,10 +54,35 @@ package struct Searcher: Sendable {
         case .rank(let count): rank = count
         case nil: break
         }
-        guard query.conversation.map({ queries.isLocal($0.slot) }) ?? (queries.view.remote == nil)
-        else { return try gather(question, behind: rank, queries).view(query.sort, behind: rank) }
-        var run = try SearchRun(question, rank: rank, queries: queries, on: self)
-        return try run.run()
+        let isHere =
+            query.conversation.map { queries.isLocal($0.slot) } ?? (queries.view.remote == nil)
+        let run = isHere ? try SearchRun(question, rank: rank, queries: queries, on: self) : nil
+        var begun = run
+        var view =
+            try begun?.run()
+            ?? gather(&question, behind: rank, queries).view(query.sort, behind: rank)
+        guard !query.languages.isEmpty, cursor == nil, view.hits.isEmpty, !view.isPartial else {
+            return view
+        }
+        let suggestions =
+            try run.map { [try Self.suggestion($0)] }
+            ?? queries.gather(Suggestion.Question(question), over: sole(query, queries)) {
+                try Self.suggestion(SearchRun(question, queries: $0, on: self))
+            }.parts
+        view.suggestion =
+            suggestions.filter { !$0.text.isEmpty }
+            .min { ($0.changes, $0.text) < ($1.changes, $1.text) }?.text
+        return view
+    }
+
+    private static func suggestion(_ run: SearchRun) throws -> Suggestion {
+        var suggester = Suggester(run)
+        return try suggester.suggestion()
+    }
+
+    /// The only shard that a query needs, if there is one.
+    private func sole(_ query: SearchQuery, _ queries: SearchRun.Queries) -> [UInt32]? {
+        query.conversation.map { [queries.shards.shard(of: $0.slot)] }
     }
 
     /// Answers another node's question within the scope of `queries`.
@@ -64,7 +91,8 @@ package struct Searcher: Sendable {
     ) throws -> [UInt8] {
         let question = try SearchQuestion(unpacking: bytes)
         if kind == .search { return try part(question, queries).packed }
-        return try SearchRun(question, queries: queries, on: self).terms().packed
+        let run = try SearchRun(question, queries: queries, on: self)
+        return try kind == .suggestion ? Self.suggestion(run).packed : run.terms().packed
     }
 
     private func part(_ question: SearchQuestion, _ queries: SearchRun.Queries) throws -> SearchPart
@@ -76,10 +104,13 @@ package struct Searcher: Sendable {
         return part
     }
 
-    private func gather(_ first: SearchQuestion, behind rank: Int, _ queries: SearchRun.Queries)
+    /// - Parameter question: gets the terms on which the parts have agreed.
+    private func gather(
+        _ question: inout SearchQuestion, behind rank: Int, _ queries: SearchRun.Queries
+    )
         throws -> SearchPart
     {
-        let sole = first.query.conversation.map { [queries.shards.shard(of: $0.slot)] }
+        let (first, sole) = (question, sole(question.query, queries))
         func merged(_ question: SearchQuestion) throws -> SearchPart {
             let found = try queries.gather(question, over: sole) { try part(question, $0) }
             if found.isPartial, sole != nil { throw RemoteError.silent }
@@ -87,7 +118,6 @@ package struct Searcher: Sendable {
             if found.isPartial { all.isPartial = true }
             return all
         }
-        var question = first
         // Even a sole part needs fixed scores, if a place is to hold from one round to the next.
         if rank > 0 || sole == nil && (first.query.sort == .relevance || first.namesConversations) {
             let found = try queries.gather(SearchTerms.Question(first), over: sole) {

@@ -290,8 +290,21 @@ public final class ChatClient: Sendable {
         _ text: String, in conversation: String? = nil, byRelevance: Bool = false,
         cursor: String? = nil, limit: Int = 20
     ) async throws(ChatError) -> ChatSearchResults {
+        try await search(
+            text, languages: [], in: conversation, byRelevance: byRelevance, cursor: cursor,
+            limit: limit)
+    }
+
+    /// The same, and also finds other forms and spellings of the words in some languages, such as
+    /// `["de", "en"]`.
+    public func search(
+        _ text: String, languages: [String], in conversation: String? = nil,
+        byRelevance: Bool = false,
+        cursor: String? = nil, limit: Int = 20
+    ) async throws(ChatError) -> ChatSearchResults {
         var query = SearchQuery(
             text: text, sort: byRelevance ? .relevance : .newest, limit: limit, cursor: cursor)
+        query.languages = languages
         if let conversation { query.conversation = try id(conversation, "conversation") }
         return try await results(of: query)
     }

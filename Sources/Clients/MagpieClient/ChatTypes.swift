@@ -144,8 +144,11 @@ public struct ChatSearchResults: Equatable, Sendable {
     public let atLeast: Int
     /// False: hits may be missing, since the search took too long or the index is being built.
     public let isComplete: Bool
+    /// A similar text that has hits, if a search with languages has none.
+    public let suggestion: String?
 
     init(_ view: SearchView, hits: [ChatSearchHit]) {
+        suggestion = view.suggestion
         self.hits = hits
         cursor = view.cursor
         atLeast = view.atLeast

@@ -1618,6 +1618,16 @@ nonisolated struct WireResults: Sendable {
   /// for as words.
   var notUnderstood: [String] = []
 
+  /// A similar `q` that has hits, if a search with `languages` has none.
+  var suggestion: String {
+    get {_suggestion ?? String()}
+    set {_suggestion = newValue}
+  }
+  /// Returns true if `suggestion` has been explicitly set.
+  var hasSuggestion: Bool {self._suggestion != nil}
+  /// Clears the value of `suggestion`. Subsequent reads from it will return its default value.
+  mutating func clearSuggestion() {self._suggestion = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1627,6 +1637,7 @@ nonisolated struct WireResults: Sendable {
   fileprivate var _partial: Bool? = nil
   fileprivate var _indexing: Bool? = nil
   fileprivate var _sealedNotSearched: Bool? = nil
+  fileprivate var _suggestion: String? = nil
 }
 
 nonisolated struct WireHit: Sendable {
@@ -2353,6 +2364,10 @@ nonisolated struct WireSearch: Sendable {
   var hasReplyTo: Bool {self._replyTo != nil}
   /// Clears the value of `replyTo`. Subsequent reads from it will return its default value.
   mutating func clearReplyTo() {self._replyTo = nil}
+
+  /// Language tags with commas between, such as `de,en`. With any, other forms and spellings of the
+  /// words are found too.
+  var languages: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6653,7 +6668,7 @@ nonisolated extension WirePage: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Results"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hits\0\u{1}cursor\0\u{3}at_least\0\u{1}partial\0\u{1}indexing\0\u{3}sealed_not_searched\0\u{3}not_understood\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hits\0\u{1}cursor\0\u{3}at_least\0\u{1}partial\0\u{1}indexing\0\u{3}sealed_not_searched\0\u{3}not_understood\0\u{1}suggestion\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6668,6 +6683,7 @@ nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 5: try { try decoder.decodeSingularBoolField(value: &self._indexing) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._sealedNotSearched) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.notUnderstood) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self._suggestion) }()
       default: break
       }
     }
@@ -6699,6 +6715,9 @@ nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.notUnderstood.isEmpty {
       try visitor.visitRepeatedStringField(value: self.notUnderstood, fieldNumber: 7)
     }
+    try { if let v = self._suggestion {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6710,6 +6729,7 @@ nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs._indexing != rhs._indexing {return false}
     if lhs._sealedNotSearched != rhs._sealedNotSearched {return false}
     if lhs.notUnderstood != rhs.notUnderstood {return false}
+    if lhs._suggestion != rhs._suggestion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7848,7 +7868,7 @@ nonisolated extension WirePull: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Search"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}q\0\u{1}conversation\0\u{1}from\0\u{3}before_ms\0\u{3}after_ms\0\u{1}has\0\u{1}sort\0\u{1}limit\0\u{1}cursor\0\u{3}utc_offset_minutes\0\u{3}reply_to\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}q\0\u{1}conversation\0\u{1}from\0\u{3}before_ms\0\u{3}after_ms\0\u{1}has\0\u{1}sort\0\u{1}limit\0\u{1}cursor\0\u{3}utc_offset_minutes\0\u{3}reply_to\0\u{1}languages\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7867,6 +7887,7 @@ nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 9: try { try decoder.decodeSingularStringField(value: &self.cursor) }()
       case 10: try { try decoder.decodeSingularInt32Field(value: &self.utcOffsetMinutes) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self._replyTo) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self.languages) }()
       default: break
       }
     }
@@ -7910,6 +7931,9 @@ nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try { if let v = self._replyTo {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 11)
     } }()
+    if !self.languages.isEmpty {
+      try visitor.visitSingularStringField(value: self.languages, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7925,6 +7949,7 @@ nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.cursor != rhs.cursor {return false}
     if lhs.utcOffsetMinutes != rhs.utcOffsetMinutes {return false}
     if lhs._replyTo != rhs._replyTo {return false}
+    if lhs.languages != rhs.languages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -432,7 +432,8 @@ package enum WireSchema: String, Sendable {
             "partial":{"type":"boolean"},\#
             "indexing":{"type":"boolean"},\#
             "sealedNotSearched":{"type":"boolean"},\#
-            "notUnderstood":{"type":"array","items":{"type":"string"},"description":"Parts of `q` that look like an operator and are none, as they were written: they are searched for as words."}\#
+            "notUnderstood":{"type":"array","items":{"type":"string"},"description":"Parts of `q` that look like an operator and are none, as they were written: they are searched for as words."},\#
+            "suggestion":{"type":"string","description":"A similar `q` that has hits, if a search with `languages` has none."}\#
             }}
             """#
         case .hit:
@@ -618,7 +619,8 @@ package enum WireSchema: String, Sendable {
             "limit":{"type":"integer","minimum":0,"maximum":4294967295},\#
             "cursor":{"type":"string"},\#
             "utcOffsetMinutes":{"type":"integer","format":"int32","description":"Minutes by which the asker's clock is ahead of UTC."},\#
-            "replyTo":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Only replies to this message of `conversation`."}\#
+            "replyTo":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Only replies to this message of `conversation`."},\#
+            "languages":{"type":"string","description":"Language tags with commas between, such as `de,en`. With any, other forms and spellings of the words are found too."}\#
             }}
             """#
         case .watch:

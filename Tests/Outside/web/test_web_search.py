@@ -57,6 +57,17 @@ def message(page: Page, text: str) -> Locator:
     return page.locator("#entries .msg", has=page.get_by_text(text, exact=True))
 
 
+def test_other_forms_and_suggestions_are_shown(walk: Walk, tabs: Tabs) -> None:
+    """The page sends the browser's languages, and says when it shows another query's hits."""
+    page = tabs.sign_in(walk.ada)
+    look_for(page, "bringing maps")
+    expect(finds(page, 1).locator("mark")).to_have_text(["brings", "map"])
+    expect(page.locator("#search-notes")).to_be_hidden()
+    page.fill("#query", "qiuet morning")
+    expect(page.locator("#search-notes")).to_contain_text("messages for “quiet morning”")
+    expect(finds(page, 1).locator("mark")).to_have_text(["quiet", "morning"])
+
+
 def test_words_are_found_marked_and_filtered(walk: Walk, tabs: Tabs) -> None:
     """Erased messages are not found, markup stays text, and what was typed last counts."""
     page = tabs.sign_in(walk.ada)

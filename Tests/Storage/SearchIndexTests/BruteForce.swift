@@ -10,6 +10,7 @@ struct BruteForce {
         switch expression {
         case .word(let word): message.words.contains { Array($0.utf8) == word }
         case .prefix(let prefix): message.words.contains { Array($0.utf8).starts(with: prefix) }
+        case .forms: preconditionFailure("FormsTests has the scan for forms")
         case .phrase(let phrase): hasPhrase(message, phrase)
         case .all(let parts): parts.allSatisfy { matches(message, $0) }
         case .any(let parts): parts.contains { matches(message, $0) }

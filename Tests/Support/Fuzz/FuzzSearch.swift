@@ -163,12 +163,13 @@ package enum FuzzSearch {
 
     // MARK: Texts
 
-    /// As words and operators say, or with a copy of the query.
+    /// As words and operators say, or with a copy of the query. Half of the queries have languages.
     private static func expression(_ query: String) -> SearchExpression {
         var compiler = QueryCompiler(
             senders: { [SearchID(high: 1, low: UInt64($0.utf8.count))] },
             conversations: { [SearchID(high: UInt64($0.utf8.count), low: 7)] }, offset: 0,
-            now: 1_700_000_000_000)
+            now: 1_700_000_000_000,
+            languages: query.utf8.count % 2 == 0 ? [] : ["de", "en", "ar", "sr"])
         let meaning = compiler.meaning(of: query)
         precondition(meaning.notUnderstood.allSatisfy(query.contains), "told as it was written")
         return meaning.copy.map { .any([meaning.expression, $0]) } ?? meaning.expression

@@ -3,7 +3,10 @@ package import ChatModel
 /// The number by which a source knows a ``ShardQuestion``.
 package enum QuestionKind: UInt8, Sendable {
     case changes = 1
-    case list, company, shown, searchTerms, search
+    case list, company, shown, searchTerms, search, suggestion
+
+    /// Whether the search answers it.
+    package var isOfSearch: Bool { rawValue >= Self.searchTerms.rawValue }
 }
 
 /// A query that walks a user's list. Fetching the rows of each conversation would cost far more
@@ -63,7 +66,8 @@ extension ChatQueries {
         case .list: try ListQuestion(unpacking: bytes).answer(in: self).packed
         case .company: try CompanyQuestion(unpacking: bytes).answer(in: self).packed
         case .shown: try ShownQuestion(unpacking: bytes).answer(in: self).packed
-        case .searchTerms, .search: throw ServiceError(.internal, "the rows cannot search")
+        case .searchTerms, .search, .suggestion:
+            throw ServiceError(.internal, "the rows cannot search")
         }
     }
 }

@@ -23,6 +23,11 @@ package struct SearchQuery: Equatable, Sendable {
     /// Minutes by which the asker's clock is ahead of UTC: what a day is in `on:` and its like.
     package var utcOffsetMinutes: Int
 
+    /// Codes of ISO 639. With any, other forms and spellings of the words are found too.
+    package var languages: [String] = []
+
+    /// The most languages that count.
+    package static let languagesMax: Int = 8
     /// Hits of an answer at most.
     package static let limitMax = 100
     /// Hits of an answer when no limit is asked for.
@@ -107,6 +112,8 @@ package struct SearchView: Equatable, Sendable {
     package var isSealedNotSearched: Bool
     /// Parts of the query that look like an operator and are none: they were searched for as words.
     package var notUnderstood: [String]
+    /// A similar query that has hits, if this one has none.
+    package var suggestion: String?
 
     package init(
         hits: [SearchHitView], cursor: String?, atLeast: Int, isPartial: Bool, isIndexing: Bool,

@@ -12,7 +12,7 @@ extension Routes {
             .text("q"), .id("conversation"), .id("from"), .number("replyTo"), .number("beforeMs"),
             .number("afterMs"), .query("has", .list(.choice(SearchHas.allCases.map(\.rawValue)))),
             .query("sort", .choice(SearchSort.allCases.map(\.rawValue))),
-            .query("utcOffsetMinutes", .integer(-offset...offset)), .cursor,
+            .query("utcOffsetMinutes", .integer(-offset...offset)), .text("languages"), .cursor,
             .limit(SearchQuery.limitMax),
         ]
         return [
@@ -36,6 +36,7 @@ extension Routes {
         fields.beforeMs = try number(request, "beforeMs")
         fields.afterMs = try number(request, "afterMs")
         fields.has = form.all("has")
+        fields.languages = form.all("languages").joined(separator: ",")
         fields.sort = form["sort"] ?? ""
         fields.limit = try number(request, "limit")
         fields.cursor = form["cursor"] ?? ""

@@ -83,6 +83,7 @@ package enum ClientFrameEncoder {
         if query.sort != .newest { wire.sort = query.sort.rawValue }
         if let limit = query.limit { wire.limit = UInt32(clamping: limit) }
         if let cursor = query.cursor { wire.cursor = cursor }
+        wire.languages = query.languages.joined(separator: ",")
         wire.utcOffsetMinutes = Int32(clamping: query.utcOffsetMinutes)
         return wire
     }

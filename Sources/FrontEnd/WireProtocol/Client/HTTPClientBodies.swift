@@ -85,6 +85,9 @@ package enum HTTPBodyEncoder {
         if query.sort != .newest { fields.append(("sort", query.sort.rawValue)) }
         if let limit = query.limit { fields.append(("limit", String(limit))) }
         if let cursor = query.cursor { fields.append(("cursor", cursor)) }
+        if !query.languages.isEmpty {
+            fields.append(("languages", query.languages.joined(separator: ",")))
+        }
         if query.utcOffsetMinutes != 0 {
             fields.append(("utcOffsetMinutes", String(query.utcOffsetMinutes)))
         }

@@ -59,10 +59,12 @@ enum WireViews {
                     TextSpan(start: Int($0.start), length: Int($0.length))
                 })
         }
-        return SearchView(
+        var view = SearchView(
             hits: hits, cursor: wire.hasCursor ? wire.cursor : nil, atLeast: Int(wire.atLeast),
             isPartial: wire.partial, isIndexing: wire.indexing,
             isSealedNotSearched: wire.sealedNotSearched, notUnderstood: wire.notUnderstood)
+        if wire.hasSuggestion { view.suggestion = wire.suggestion }
+        return view
     }
 
     private static func member(_ wire: WireMember) throws(ServiceError) -> MemberView {

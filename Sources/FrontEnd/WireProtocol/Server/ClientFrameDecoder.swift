@@ -209,6 +209,7 @@ package enum ClientFrameDecoder {
         fields.sort = search.sort
         if search.hasLimit { fields.limit = UInt64(search.limit) }
         fields.cursor = search.cursor
+        fields.languages = search.languages
         fields.utcOffsetMinutes = Int64(search.utcOffsetMinutes)
         return .search(try fields.query(prefix: "search."))
     }

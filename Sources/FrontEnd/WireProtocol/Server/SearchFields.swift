@@ -32,6 +32,8 @@ package struct SearchFields: Sendable {
     package var cursor = ""
     /// Minutes by which the asker's clock is ahead of UTC.
     package var utcOffsetMinutes: Int64 = 0
+    /// Language tags with commas between.
+    package var languages: String = ""
 
     /// A search for everything.
     package init() {}
@@ -81,7 +83,23 @@ package struct SearchFields: Sendable {
                 "must be \(offsets.lowerBound)…\(offsets.upperBound)")
         }
         query.utcOffsetMinutes = Int(utcOffsetMinutes)
+        query.languages = try Self.codes(languages, prefix + "languages")
         return query
+    }
+
+    /// The first languages of a list. Regions, and the weights of `Accept-Language`, are ignored.
+    private static func codes(_ list: String, _ field: String) throws(ServiceError) -> [String] {
+        var codes: [String] = []
+        for tag in list.split(separator: ",") where codes.count < SearchQuery.languagesMax {
+            let code = tag.drop(while: \.isWhitespace).prefix { !"-_; ".contains($0) }.lowercased()
+            if code.isEmpty || code == "*" || codes.contains(code) { continue }
+            guard (2...3).contains(code.utf8.count), code.utf8.allSatisfy({ $0 &- 0x61 < 26 })
+            else {
+                throw FieldReader.refusal(field, "must be language tags, such as de,en-GB")
+            }
+            codes.append(code)
+        }
+        return codes
     }
 
     private static func names<Name: RawRepresentable<String>>(_ all: [Name]) -> String {

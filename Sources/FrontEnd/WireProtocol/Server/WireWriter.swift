@@ -97,6 +97,7 @@ struct WireWriter {
         wire.indexing = view.isIndexing
         wire.sealedNotSearched = view.isSealedNotSearched
         wire.notUnderstood = view.notUnderstood
+        if let suggestion = view.suggestion { wire.suggestion = suggestion }
         return wire
     }
 

@@ -53,6 +53,8 @@ extension ShardLevel {
     package var partitionsPresence: Bool { self >= .careful }
     /// Every node compares the key epoch of a message with its members' present identities.
     package var refusesReplacedKeys: Bool { self >= .sturdy }
+    /// Sources know the languages of a search, and make suggestions.
+    package var searchesLoosely: Bool { self >= .sturdy }
     /// Accounts can have a second factor.
     package var hasSecondFactors: Bool { self >= .sturdy }
 

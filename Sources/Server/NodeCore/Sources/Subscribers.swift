@@ -149,7 +149,7 @@ package final class Subscribers: @unchecked Sendable {
         }
         switch request.body {
         case .question(let kind, let bytes):
-            if kind == .search || kind == .searchTerms, let search {
+            if kind.isOfSearch, let search {
                 return search(kind, bytes, versions, asker, answer)
             }
             shards.readAdmitted(.all, for: asker, answer) {

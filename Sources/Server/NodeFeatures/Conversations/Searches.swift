@@ -60,9 +60,11 @@ package final class Searches: SearchPort {
         read(wanted, freshness, for: asker, answer) { [self, cursor] searcher, read in
             // What ran while this waited may have used up the share.
             if !read.isBegun, let refusal = work.refusal(of: asker) { throw refusal }
+            let queries = try shards.queries(read, for: asker)
+            var query = query
+            if queries.view.remote != nil, !shards.level.searchesLoosely { query.languages = [] }
             return try measure(asker) {
-                try searcher.search(
-                    query, cursor, for: identity.user, in: shards.queries(read, for: asker))
+                try searcher.search(query, cursor, for: identity.user, in: queries)
             }
         }
     }

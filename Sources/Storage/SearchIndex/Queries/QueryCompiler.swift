@@ -19,17 +19,22 @@ package struct QueryCompiler {
     private let conversations: (String) -> [SearchID]
     private let offset: Int
     private let today: Int
+    /// Nil if words are matched exactly.
+    private let loose: LooseWords?
     private var notUnderstood: [String] = []
     /// True when a message that holds the text may not be like the expression.
     private var hasConditions = false
 
     /// A compiler. `senders` and `conversations` give whom and what a name means, nothing when it
     /// is unknown; `offset` is how far the user's clock is ahead of UTC, in milliseconds, at most a
-    /// day; `now` is the time, in milliseconds since 1970.
+    /// day; `now` is the time, in milliseconds since 1970. With `languages`, words outside quotes
+    /// also find their other forms and spellings.
     package init(
         senders: @escaping (String) -> [SearchID],
-        conversations: @escaping (String) -> [SearchID], offset: Int, now: UInt64
+        conversations: @escaping (String) -> [SearchID], offset: Int, now: UInt64,
+        languages: [String] = []
     ) {
+        loose = languages.isEmpty ? nil : LooseWords(codes: languages)
         self.senders = senders
         self.conversations = conversations
         self.offset = min(max(offset, -86_400_000), 86_400_000)
@@ -58,8 +63,11 @@ package struct QueryCompiler {
 
     private mutating func part(_ node: QueryNode) -> SearchExpression? {
         switch node {
-        case .word(let text, let isUnfinished), .phrase(let text, let isUnfinished):
-            return Self.expression(Self.terms(text, isUnfinished: isUnfinished)[...])
+        case .word(let text, let isUnfinished):
+            return loose?.expression(text, isUnfinished: isUnfinished)
+                ?? Self.exact(text, isUnfinished: isUnfinished)
+        case .phrase(let text, let isUnfinished):
+            return Self.exact(text, isUnfinished: isUnfinished)
         case .condition(let condition): return part(condition)
         case .not(let inner):
             hasConditions = true
@@ -76,8 +84,9 @@ package struct QueryCompiler {
         var parts: [SearchExpression] = []
         var from: [SearchID]?
         var inside: [SearchID]?
-        for node in nodes {
-            let part = part(node)
+        var rest = nodes[...]
+        while let node = rest.first {
+            let part = number(&rest) ?? part(rest.removeFirst())
             if case .condition(let condition) = node, case .matching(let filter)? = part {
                 switch condition.name {
                 case .from: from = (from ?? []) + (filter.senders ?? [])
@@ -96,6 +105,21 @@ package struct QueryCompiler {
         return parts
     }
 
+    /// Takes several groups of digits that may be one number, as 1 000.
+    private mutating func number(_ nodes: inout ArraySlice<QueryNode>) -> SearchExpression? {
+        var (groups, isOpen): ([String], Bool) = ([], false)
+        for node in nodes {
+            guard case .word(let text, let isUnfinished) = node, text.allSatisfy(\.isWholeNumber)
+            else { break }
+            (groups, isOpen) = (groups + [text], isUnfinished)
+        }
+        guard groups.count > 1, let whole = loose?.number(groups, isUnfinished: isOpen) else {
+            return nil
+        }
+        defer { nodes.removeFirst(groups.count) }
+        return .any([.all(nodes.prefix(groups.count).compactMap { part($0) }), whole])
+    }
+
     private static func isText(_ node: QueryNode) -> Bool {
         switch node {
         case .word, .phrase, .any: true
@@ -104,6 +128,11 @@ package struct QueryCompiler {
     }
 
     // MARK: Words
+
+    /// What asks for exactly the words of a text, in their order.
+    static func exact(_ text: String, isUnfinished: Bool) -> SearchExpression? {
+        expression(terms(text, isUnfinished: isUnfinished)[...])
+    }
 
     /// The terms of one word or of what stood between quotes; the tokenizer says which may go on.
     private static func terms(_ text: String, isUnfinished: Bool) -> [QueryWord.Term] {
@@ -130,12 +159,12 @@ package struct QueryCompiler {
         if condition.isLoose {
             let words = condition.written.split(whereSeparator: \.isWhitespace)
             let parts = words.compactMap {
-                Self.expression(Self.terms(String($0), isUnfinished: false)[...])
+                Self.exact(String($0), isUnfinished: false)
             }
             return parts.isEmpty ? nil : .all(parts)
         }
         notUnderstood.append(condition.written)
-        return Self.expression(Self.terms(condition.written, isUnfinished: false)[...])
+        return Self.exact(condition.written, isUnfinished: false)
     }
 
     private func understood(_ condition: QueryCondition) -> SearchExpression? {

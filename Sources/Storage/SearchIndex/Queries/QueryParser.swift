@@ -55,6 +55,7 @@ package struct QueryParser {
 
     private let text: [Character]
     private var at = 0
+    private var wordRanges: [Range<Int>] = []
 
     /// The tree of a text: always ``QueryNode/all(_:)``.
     package static func parse(_ text: String) -> QueryNode {
@@ -68,6 +69,13 @@ package struct QueryParser {
         _ = parser.sequence()
         while let item = parser.item() { if case .node = item { return true } }
         return text.dropFirst(charactersMax).contains { !$0.isWhitespace }
+    }
+
+    /// The characters of each word that is asked for, and is no phrase, operator or exclusion.
+    package static func wordRanges(in text: String) -> [Range<Int>] {
+        var parser = QueryParser(text: Array(text.prefix(charactersMax)))
+        _ = parser.sequence()
+        return parser.wordRanges
     }
 
     private init(text: [Character]) { self.text = text }
@@ -148,6 +156,7 @@ package struct QueryParser {
             let word = String(text[start..<at])
             if !isNegated, word == "OR" { return .or }
             node = condition(word, from: start) ?? .word(word, isUnfinished: false)
+            if case .word = node, !isNegated { wordRanges.append(start..<(start + word.count)) }
         }
         return .node(isNegated ? .not(node) : node)
     }

@@ -4,6 +4,8 @@ package indirect enum SearchExpression: Equatable, Sendable {
     case word([UInt8])
     /// It has a word that begins so.
     case prefix([UInt8])
+    /// It has a form or another spelling of a word.
+    case forms(WordForms)
     /// It has the words at one place, each at its offset from there.
     case phrase([PhraseWord])
     /// It is like all of these; of none: everything is.

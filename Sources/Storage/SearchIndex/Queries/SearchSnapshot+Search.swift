@@ -175,7 +175,7 @@ private struct Search {
             request.expression, parts, request.filter.spans, &budget, shared: request.frequencies)
         let single = SingleWordQuery(request.expression)
         if relevance.isEmpty {
-            if let single, !single.isPrefix { return }
+            if let single, single.otherwise == nil { return }
             return try newest(request.expression, relevance)
         }
         for (index, part) in parts.enumerated()
@@ -192,17 +192,17 @@ private struct Search {
                 try rankedMatches(index, matcher, relevance)
             }
         }
-        if let single, single.isPrefix { try rankedRest(relevance, single) }
+        if let rest = single?.otherwise { try rankedRest(relevance, rest) }
     }
 
-    /// Documents that have other words of a prefix than the one that it spells score nothing.
+    /// Documents that have only other words than the one that was typed score nothing.
     private mutating func rankedRest(
-        _ relevance: Relevance, _ single: SingleWordQuery
+        _ relevance: Relevance, _ rest: SearchExpression
     ) throws(SearchError) {
         if let worst = top.worst, worst.score > 0 {
             answer.isExact = false
         } else {
-            try newest(single.otherwise, relevance)
+            try newest(rest, relevance)
         }
     }
 

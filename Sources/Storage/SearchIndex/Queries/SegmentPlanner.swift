@@ -17,8 +17,8 @@ struct SegmentPlanner {
     private struct Late {
         /// Of each, one word must be there.
         var unions: [[TermPostings]] = []
-        /// With each, a word must begin.
-        var prefixes: [[UInt8]] = []
+        /// Beginnings and forms, whose words must first be found in the dictionary.
+        var patterns: [SearchExpression] = []
     }
 
     private init(
@@ -105,8 +105,10 @@ struct SegmentPlanner {
     ) throws(SearchError) {
         var late = Late()
         try require(expression, in: &matcher, &late, depth: depth)
-        for prefix in late.prefixes where !matcher.isEmpty {
-            late.unions.append(try postings(prefix: prefix))
+        for pattern in late.patterns where !matcher.isEmpty {
+            let found = try words(of: [pattern]) ?? []
+            late.unions.append(found)
+            if found.isEmpty { matcher.isEmpty = true }
         }
         if matcher.isEmpty { return }
         let rarest = late.unions.reduce(matcher.leadCount) { min($0, Self.documents($1)) }
@@ -135,8 +137,8 @@ struct SegmentPlanner {
                 return
             }
             lead(postings, in: &matcher)
-        case .prefix(let prefix):
-            late.prefixes.append(prefix)
+        case .prefix, .forms:
+            late.patterns.append(expression)
         case .phrase(let words):
             try require(phrase: words, in: &matcher, &late)
         case .all(let parts):
@@ -222,6 +224,9 @@ struct SegmentPlanner {
                 if let postings = try find(word) { found.append(postings) }
             case .prefix(let prefix):
                 found += try postings(prefix: prefix)
+            case .forms(let forms):
+                var matcher = FormMatcher(forms)
+                found += try matcher.postings(in: reader, &budget)
             default:
                 return nil
             }

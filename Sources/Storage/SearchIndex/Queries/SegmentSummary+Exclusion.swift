@@ -19,7 +19,7 @@ extension SegmentSummary {
         case .all(let parts): return parts.allSatisfy { mayMatch($0, depth: depth + 1) }
         case .any(let parts): return parts.contains { mayMatch($0, depth: depth + 1) }
         case .matching(let filter): return mayMatch(filter)
-        case .word, .prefix, .phrase, .not: return true
+        case .word, .prefix, .forms, .phrase, .not: return true
         }
     }
 

@@ -1,28 +1,28 @@
-/// A search in which one word alone decides the score: it, or a prefix that it spells, and what
-/// else must not be or is filtered.
+/// A search in which one word alone decides the score: it, its forms or a prefix that it spells,
+/// and what else must not be or is filtered.
 struct SingleWordQuery {
     let word: [UInt8]
-    /// True when words that begin so are enough.
-    let isPrefix: Bool
+    /// The prefix or the forms, if other words are enough.
+    private var wider: SearchExpression?
     /// What is asked besides: exclusions and filters.
     private(set) var others: [SearchExpression] = []
 
-    /// The word itself, also when a prefix is asked.
+    /// The word itself, also when other words are enough.
     var spelled: SearchExpression { .all([.word(word)] + others) }
-    /// What matches without having the word, when it is a prefix.
-    var otherwise: SearchExpression { .all([.prefix(word), .not(.word(word))] + others) }
+    /// What matches without having the word; nil if nothing does.
+    var otherwise: SearchExpression? { wider.map { .all([$0, .not(.word(word))] + others) } }
 
     init?(_ expression: SearchExpression) {
         switch expression {
         case .word(let word):
             self.word = word
-            isPrefix = false
         case .prefix(let prefix):
-            word = prefix
-            isPrefix = true
+            (word, wider) = (prefix, expression)
+        case .forms(let forms):
+            (word, wider) = (forms.term, expression)
         case .phrase(let words) where words.count == 1:
             word = words[0].bytes
-            isPrefix = words[0].isPrefix
+            if words[0].isPrefix { wider = .prefix(word) }
         case .all(let parts):
             var rest: [SearchExpression] = []
             var found: SingleWordQuery?
@@ -37,7 +37,7 @@ struct SingleWordQuery {
             }
             guard let found else { return nil }
             word = found.word
-            isPrefix = found.isPrefix
+            wider = found.wider
             others = rest
         default: return nil
         }

@@ -17,7 +17,7 @@ struct RankedMatches: RankedSearch {
     private var words: [Word] = []
     private var own: [PostingsCursor] = []
     private let leaders: Int
-    /// Leaders that are words: a document is at least as long.
+    /// Leaders that are words of the search: a document is at least as long.
     private let leadingWords: Int
     /// The filter lets most documents through: elsewhere most stretches hold no match at all, and
     /// are not worth a bound.
@@ -33,7 +33,6 @@ struct RankedMatches: RankedSearch {
         reader = matcher.part.reader
         end = UInt32(reader.documentCount)
         leaders = matcher.cursors.count
-        leadingWords = matcher.cursors.count { $0.hasPositions }
         isWide = matcher.filter.span > reader.documentCount / 4
         for (number, postings) in relevance.terms[part].postings.enumerated() {
             guard let postings else { continue }
@@ -44,6 +43,7 @@ struct RankedMatches: RankedSearch {
                 own.append(PostingsCursor(postings, in: reader))
             }
         }
+        leadingWords = words.count - own.count
     }
 
     var work: Int { own.reduce(0) { $0 + $1.work } }

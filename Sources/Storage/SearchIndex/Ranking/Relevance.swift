@@ -7,7 +7,8 @@
 /// Only the documents of the stretches that the asker may read count in N, n and the average: an
 /// order in which others' words counted would tell of them. Dead documents count until their
 /// segment is merged. A phrase counts as its words, a prefix as the word that it spells, an
-/// exclusion as nothing.
+/// exclusion as nothing. Of a word's forms only the typed one counts, and so much that a document
+/// with more typed words always comes first.
 final class Relevance {
     static let k1 = 1.2
     static let b = 0.75
@@ -20,6 +21,8 @@ final class Relevance {
     let terms: [SegmentTerms]
     /// Of each word, all of its factor that is the same for all documents.
     let weights: [Double]
+    /// What a word adds just by being there.
+    private let base: Double
     /// True when nobody has any of the words: all scores are 0.
     let isEmpty: Bool
     /// k1 * (1 - b + b * length / average) for each LengthCode; none when ``isEmpty``.
@@ -37,7 +40,8 @@ final class Relevance {
         _ budget: inout SegmentMatcher.Budget, shared: WordFrequencies? = nil
     ) throws(SearchError) {
         var words: [[UInt8]] = []
-        Self.collect(expression, into: &words, depth: 0)
+        var hasForms = false
+        Self.collect(expression, into: &words, &hasForms, depth: 0)
         var terms: [SegmentTerms] = []
         var counts = [Double](repeating: 0, count: words.count)
         var documents = 0.0
@@ -77,6 +81,7 @@ final class Relevance {
             let ratio = (documents - count + 0.5) / (count + 0.5)
             return NaturalLogarithm.of(1 + ratio) * (Self.k1 + 1)
         }
+        base = hasForms ? weights.reduce(0, +) : 0
         self.words = words
         self.terms = terms
     }
@@ -117,7 +122,8 @@ final class Relevance {
     }
 
     private static func collect(
-        _ expression: SearchExpression, into words: inout [[UInt8]], depth: Int
+        _ expression: SearchExpression, into words: inout [[UInt8]], _ hasForms: inout Bool,
+        depth: Int
     ) {
         if depth > SegmentPlanner.depthMax { return }
         func add(_ word: [UInt8]) {
@@ -125,9 +131,12 @@ final class Relevance {
         }
         switch expression {
         case .word(let word), .prefix(let word): add(word)
+        case .forms(let forms):
+            add(forms.term)
+            hasForms = true
         case .phrase(let phrase): for word in phrase { add(word.bytes) }
         case .all(let parts), .any(let parts):
-            for part in parts { collect(part, into: &words, depth: depth + 1) }
+            for part in parts { collect(part, into: &words, &hasForms, depth: depth + 1) }
         case .not, .matching: break
         }
     }
@@ -136,13 +145,13 @@ final class Relevance {
     @inline(__always)
     func contribution(_ word: Int, frequency: UInt32, length: UInt8) -> Double {
         let frequency = Double(frequency)
-        return weights[word] * frequency / (frequency + norms[Int(length)])
+        return base + weights[word] * frequency / (frequency + norms[Int(length)])
     }
 
     /// What a word adds at most, in documents of at least a length.
     @inline(__always)
     func bound(_ word: Int, _ bound: PostingsCursor.Bound, shortest: UInt8 = 0) -> Double {
-        if bound.frequency == 255 { return weights[word] }
+        if bound.frequency == 255 { return base + weights[word] }
         let once = contribution(word, frequency: 1, length: max(shortest, bound.once))
         if bound.frequency == 1 { return once }
         let twice = contribution(word, frequency: 2, length: max(shortest, bound.twice))

@@ -15,6 +15,8 @@ package struct SegmentBuilder: Sendable {
         let isRemoval: Bool
         let firstWord: Int
         let words: Int
+        /// Its words without the variant terms, which must not change its rank.
+        let length: Int
     }
 
     private var terms = TermTable()
@@ -42,17 +44,19 @@ package struct SegmentBuilder: Sendable {
     /// Adds a document, or a new version of one; `feed` calls its argument for each word with the
     /// word's bytes and its position. Bytes of a word beyond 255 and words of a document beyond
     /// 65,535 are not indexed, nor words that begin with a zero byte, which no tokenizer gives.
+    /// Variant terms do not count as words.
     package mutating func put(
         _ document: SearchDocument,
         feed: ((_ word: UnsafeRawBufferPointer, _ position: UInt32) -> Void) -> Void
     ) {
         let first = words.count
+        var length = 0
         feed { word, position in
-            if word.isEmpty || FilterTerm.isFilter(word)
-                || words.count - first >= SegmentFormat.documentWordsMax
+            if word.isEmpty || FilterTerm.isFilter(word) || length >= SegmentFormat.documentWordsMax
             {
                 return
             }
+            if word[0] != Spelling.mark { length &+= 1 }
             let end = min(word.count, SegmentFormat.termBytesMax)
             let number = terms.number(of: UnsafeRawBufferPointer(rebasing: word[..<end]))
             words.append(UInt64(number) << 32 | UInt64(position))
@@ -60,14 +64,14 @@ package struct SegmentBuilder: Sendable {
         add(
             Event(
                 document: document, isRemoval: false, firstWord: first,
-                words: words.count - first))
+                words: words.count - first, length: length))
     }
 
     /// Removes a document, which need not be there.
     package mutating func remove(_ key: DocumentKey) {
         let document = SearchDocument(
             key: key, time: 0, sender: SearchID(high: 0, low: 0), flags: [])
-        add(Event(document: document, isRemoval: true, firstWord: words.count, words: 0))
+        add(Event(document: document, isRemoval: true, firstWord: words.count, words: 0, length: 0))
     }
 
     private mutating func add(_ event: Event) {
@@ -89,7 +93,7 @@ package struct SegmentBuilder: Sendable {
             suffix.add(
                 Event(
                     document: event.document, isRemoval: event.isRemoval, firstWord: start,
-                    words: event.words))
+                    words: event.words, length: event.length))
         }
         return suffix
     }
@@ -144,7 +148,7 @@ package struct SegmentBuilder: Sendable {
                 key: event.document.key, time: event.document.time,
                 senderIndex: numbers[event.document.sender] ?? 0,
                 flags: event.document.flags.rawValue,
-                lengthCode: LengthCode.encode(event.words))
+                lengthCode: LengthCode.encode(event.length))
         }
         try writer.finishDocuments()
         try writeFlags(kept, to: &writer)

@@ -22,6 +22,8 @@ struct HighlightTerms: Sendable {
     /// Steps of looking for phrases that one token of the text allows on average. Phrases of words
     /// that are said over and over would otherwise cost their product with the text.
     private static let stepsPerToken = 64
+    /// The work of finding forms in one text: about 4,000 words are stemmed.
+    private static let formWorkMax: Int = 1 << 17
 
     /// Terms that must be equal, ascending, and which part of the search each is by itself.
     private var words: [[UInt8]] = []
@@ -32,6 +34,7 @@ struct HighlightTerms: Sendable {
     /// True for a single character of a script without spaces: of a pair it asks for the first.
     private var prefixIsLone: [Bool] = []
     private var phrases: [Phrase] = []
+    private var forms: [(forms: WordForms, leaf: Int)] = []
     /// Parts of the search that can be marked.
     private(set) var leaves = 0
 
@@ -60,6 +63,8 @@ struct HighlightTerms: Sendable {
             if !bytes.isEmpty, !asked.contains(expression) { asked.append(expression) }
         case .phrase(let words):
             if !words.isEmpty, !asked.contains(expression) { asked.append(expression) }
+        case .forms:
+            if !asked.contains(expression) { asked.append(expression) }
         case .not, .matching: return
         }
     }
@@ -85,6 +90,8 @@ struct HighlightTerms: Sendable {
             if let word = word(bytes) { wordLeaves[word] = leaf }
         case .prefix(let bytes):
             prefixLeaves[prefix(bytes)] = leaf
+        case .forms(let word):
+            forms.append((word, leaf))
         case .phrase(let phrase):
             var made = Phrase(words: [], ending: nil, leaf: leaf)
             for (index, term) in phrase.enumerated() {
@@ -149,7 +156,7 @@ struct HighlightTerms: Sendable {
     func marks(in text: UnsafeRawBufferPointer) -> [HighlightMark] {
         if leaves == 0 { return [] }
         let sightings = look(text)
-        var marks: [HighlightMark] = []
+        var marks = formMarks(in: text)
         for (word, leaf) in wordLeaves.enumerated() {
             guard let leaf else { continue }
             for token in sightings.ofWord[word] {
@@ -167,6 +174,25 @@ struct HighlightTerms: Sendable {
         marks.sort {
             ($0.range.lowerBound, $0.range.upperBound, $0.leaf)
                 < ($1.range.lowerBound, $1.range.upperBound, $1.leaf)
+        }
+        return marks
+    }
+
+    private func formMarks(in text: UnsafeRawBufferPointer) -> [HighlightMark] {
+        if forms.isEmpty { return [] }
+        var (words, variants): ([([UInt8], Range<Int>)], [([UInt8], Range<Int>)]) = ([], [])
+        var tokenizer = Tokenizer()
+        let units = text.assumingMemoryBound(to: UInt8.self)
+        tokenizer.tokenize(
+            units.span, words: { term, _, range in words.append((Array(term), range)) },
+            variants: { variants.append(($0, $1)) })
+        var marks: [HighlightMark] = []
+        let workMax = Self.formWorkMax / forms.count
+        for (word, leaf) in forms {
+            var matcher = FormMatcher(word)
+            for (term, range) in [words, variants].joined() where matcher.work < workMax {
+                if matcher.matches(term) { marks.append(HighlightMark(range: range, leaf: leaf)) }
+            }
         }
         return marks
     }

@@ -27,7 +27,7 @@ enum TokenKind {
 /// Rules: docs/formats/search-tokens.md.
 package struct Tokenizer: ~Copyable {
     /// The number of these rules, and of the terms that a message has beside its words.
-    package static let version: UInt16 = 4
+    package static let version: UInt16 = 5
     /// The version of Unicode of the tables: 15_00_00 is 15.0.0.
     package static let unicodeVersion = UnicodeClasses.version
     /// The longest token in bytes. A longer one is its beginning, "~" and 16 hexadecimal digits.
@@ -45,6 +45,7 @@ package struct Tokenizer: ~Copyable {
     var token = OpenToken()
     /// Those of the open token, if it is a word.
     var parts = WordParts()
+    var latinVariant: LatinVariant = LatinVariant()
     private var position: UInt32 = 0
 
     /// A tokenizer for any number of texts, one after the other.

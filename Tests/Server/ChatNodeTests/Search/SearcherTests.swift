@@ -141,6 +141,19 @@ private final class ThreeShards {
         }
     }
 
+    @Test("Sources stem with the asker's languages, and make the suggestion")
+    func looseWords() throws {
+        let world = try ThreeShards()
+        for text in ["golds", "glod in:g3", "silvre"] {
+            var query = SearchQuery(text: text, limit: 100)
+            query.languages = ["en"]
+            let whole = try world.pages(query, remote: [])[0]
+            let merged = try world.pages(query, remote: [1, 2, 3])[0]
+            #expect(merged.hits == whole.hits && merged.suggestion == whole.suggestion)
+            #expect(whole.hits.isEmpty == (whole.suggestion != nil), "\(text)")
+        }
+    }
+
     @Test("A silent shard makes a search partial, and one within it is refused")
     func silence() throws {
         let world = try ThreeShards()

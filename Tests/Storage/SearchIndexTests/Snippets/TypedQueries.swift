@@ -15,7 +15,7 @@ extension SearchExpression {
         case .prefix(let bytes): holds(true, bytes)
         case .phrase(let words): words.contains { holds($0.isPrefix, $0.bytes) }
         case .all(let parts), .any(let parts): parts.contains { $0.asksFor(holds) }
-        case .not, .matching: false
+        case .forms, .not, .matching: false
         }
     }
 }
@@ -32,6 +32,7 @@ struct TokenBrute {
 
     func matches(_ expression: SearchExpression) -> Bool {
         switch expression {
+        case .forms: preconditionFailure("FormsTests has the scan for forms")
         case .word(let bytes): at.values.contains { $0.contains(bytes) }
         case .prefix(let bytes):
             at.values.contains { $0.contains { $0.starts(with: bytes) } }

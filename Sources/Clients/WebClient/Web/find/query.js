@@ -1,11 +1,14 @@
 // The search for messages. One question at a time; while one is under way, only what was asked last
 // waits.
 import { messageOf } from "../data/failure.js";
-import { t } from "../parts/words.js";
+import { language, t } from "../parts/words.js";
 import { withKnownNames } from "./names.js";
 import { searchMessages } from "./search.js";
 
 const PART = 20;
+const LANGUAGES = [...navigator.languages.slice(0, 16), language]
+  .filter((tag) => /^[a-z]{2,3}(-|$)/i.test(tag))
+  .join();
 const DAYS = t("hintDays");
 const HINTS = {
   before: DAYS,
@@ -36,7 +39,7 @@ export class Query {
 
   forget() {
     Object.assign(this, { hits: [], cursor: null, atLeast: 0, notes: [], error: "" });
-    Object.assign(this, { isOnDevice: false, progress: "" });
+    Object.assign(this, { isOnDevice: false, progress: "", suggestion: "" });
   }
 
   // What is shown answers an older question.
@@ -114,20 +117,29 @@ export class Query {
     this.store.changed();
   }
 
-  // `fields` keeps the query that was answered, which its cursor needs.
+  // `fields` keeps the query that was answered, which its cursor needs. If the server finds nothing
+  // and suggests another query, that is the one.
   async search(fields, cursor) {
-    const ask = () =>
+    const ask = (q) =>
       searchMessages(this.store, {
         ...fields,
+        q,
         cursor,
         limit: PART,
+        languages: LANGUAGES,
         utcOffsetMinutes: -new Date().getTimezoneOffset(),
       });
-    const results = await ask();
-    const q = cursor ? fields.q : withKnownNames(this.store, fields.q, results.notUnderstood || []);
-    if (q === fields.q) return results;
+    if (cursor) return ask(fields.q);
+    let results = await ask(fields.q);
+    const q = withKnownNames(this.store, fields.q, results.notUnderstood || []);
+    if (q !== fields.q) results = await ask(q);
     fields.q = q;
-    return ask();
+    const { suggestion } = results;
+    if (!suggestion || fields !== this.fields) return results;
+    const instead = await ask(suggestion);
+    if (!instead.hits.length) return results;
+    fields.q = suggestion;
+    return { ...instead, suggestion };
   }
 
   take(results) {
@@ -137,7 +149,9 @@ export class Query {
     this.isOnDevice = Boolean(results.isOnDevice);
     this.progress = results.progress;
     this.atLeast = Math.max(results.atLeast, this.hits.length);
+    this.suggestion ||= results.suggestion;
     this.notes = [
+      this.suggestion && t("searchSuggested", { query: this.suggestion }),
       ...misunderstood(results.notUnderstood || []),
       results.indexing && t("searchIndexing"),
       results.partial && t("searchPartial"),

@@ -1,0 +1,133 @@
+import Bytes
+import ChatEngine
+import ChatModel
+import SearchIndex
+
+/// A query that has hits, for one that has none. Layout: docs/formats/search-questions.md.
+struct Suggestion: Portable {
+    /// Asks a part for its own.
+    struct Question: ShardQuestion {
+        typealias Part = Suggestion
+        static let kind: QuestionKind = .suggestion
+
+        private let search: SearchQuestion
+
+        init(_ search: SearchQuestion) { self.search = search }
+        init(from reader: inout ByteReader) throws { search = try SearchQuestion(from: &reader) }
+        func write(to writer: inout ByteWriter) { search.write(to: &writer) }
+    }
+
+    /// Empty if nothing was found.
+    var text: String = ""
+    /// How many words of the query it changes. Of the parts' suggestions, the closest counts.
+    var changes: Int = 0
+}
+
+extension Suggestion {
+    init(from reader: inout ByteReader) throws {
+        self.init(text: try reader.readText(), changes: try reader.readCount())
+    }
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(text: text)
+        writer.write(varint: UInt64(changes))
+    }
+}
+
+/// Looks for a ``Suggestion``: it replaces the words that find nothing by similar ones, and drops
+/// filler words.
+///
+/// Each word that it adds is copied from a message that the asker can read now, and each suggestion
+/// has been searched for.
+struct Suggester {
+    /// A query with more words gets no suggestion, nor does one with more that find nothing.
+    private static let wordsMax: Int = 16
+    private static let replacedMax: Int = 3
+    /// Combinations of replacements that are tried.
+    private static let triesMax: Int = 12
+
+    /// What stands in the place of some words, by their numbers.
+    private typealias Changes = [Int: String]
+
+    private var run: SearchRun
+    private let characters: [Character]
+    private let words: [Range<Int>]
+
+    /// - Parameter run: one that has not run.
+    init(_ run: SearchRun) {
+        self.run = run
+        (characters, words) = (Array(run.asked.text), QueryParser.wordRanges(in: run.asked.text))
+    }
+
+    mutating func suggestion() throws -> Suggestion {
+        guard words.count <= Self.wordsMax else { return Suggestion() }
+        var fillers = words.indices.filter { FillerWords.contains(word($0), run.asked.languages) }
+        if fillers.count == words.count { fillers = [] }
+        let dropped = Changes(uniqueKeysWithValues: fillers.map { ($0, "") })
+        let telling = words.indices.filter { dropped[$0] == nil }
+        let unknown = try telling.filter { number in
+            // The last word may be incomplete.
+            let end = words[number].upperBound == characters.count ? "" : " "
+            return try word(number).contains(where: { $0.isLetter || $0.isNumber })
+                && !run.hasHit(word(number) + end)
+        }
+        guard unknown.count <= Self.replacedMax else { return Suggestion() }
+        if unknown.isEmpty, !dropped.isEmpty, let found = try attempt(dropped) { return found }
+        for changes in try tries(unknown: unknown, telling: telling).prefix(Self.triesMax) {
+            if let found = try attempt(changes) { return found }
+            if !dropped.isEmpty, let found = try attempt(changes.merging(dropped) { $1 }) {
+                return found
+            }
+        }
+        return Suggestion()
+    }
+
+    /// Replaces all unknown words. Without any, one of the others may be a typo of another word.
+    private mutating func tries(unknown: [Int], telling: [Int]) throws -> [Changes] {
+        let suspects = (unknown.isEmpty ? telling : unknown).compactMap { number in
+            SimilarWords(typed: word(number)).map { (number: number, similar: $0) }
+        }.prefix(Self.replacedMax)
+        guard !suspects.isEmpty, suspects.count >= unknown.count else { return [] }
+        var similar = suspects.map(\.similar)
+        try run.findSimilar(&similar)
+        var tries: [Changes] = unknown.isEmpty ? [] : [[:]]
+        for (number, similar) in zip(suspects.map(\.number), similar) {
+            let texts = try similar.replacements(onlyTypos: unknown.isEmpty)
+                .compactMap { try text(of: $0) }
+            if unknown.isEmpty {
+                tries += texts.map { [number: $0] }
+            } else {
+                tries = texts.flatMap { text in tries.map { $0.merging([number: text]) { $1 } } }
+            }
+        }
+        return tries
+    }
+
+    /// Some terms as readable messages spell them; nil if one is in none.
+    private mutating func text(of terms: [[UInt8]]) throws -> String? {
+        var spellings: [String] = []
+        for term in terms {
+            guard let spelling = try run.spelling(of: term) else { return nil }
+            // The mark of a word that is said twice covers both.
+            let first = String(spelling.prefix { !$0.isWhitespace })
+            spellings.append(first == "OR" ? "or" : first)
+        }
+        return spellings.joined(separator: " ")
+    }
+
+    private mutating func attempt(_ changes: Changes) throws -> Suggestion? {
+        var changed = characters
+        for (number, text) in changes.sorted(by: { $0.key > $1.key }) {
+            var range = words[number]
+            if text.isEmpty, changed.dropFirst(range.upperBound).first?.isWhitespace == true {
+                range = range.lowerBound..<range.upperBound + 1
+            }
+            changed.replaceSubrange(range, with: text)
+        }
+        while changed.last?.isWhitespace == true { changed.removeLast() }
+        let text = String(changed)
+        return try run.hasHit(text) ? Suggestion(text: text, changes: changes.count) : nil
+    }
+
+    private func word(_ number: Int) -> String { String(characters[words[number]]) }
+}
