@@ -26,7 +26,12 @@ struct ErasureList {
         var writer = ByteWriter()
         writer.write(varint: atMs)
         erasures.write(to: &writer)
-        if let epoch { writer.write(varint: epoch) }
+        if epoch != nil || erasures.hasDropped { writer.write(varint: epoch ?? 0) }
+        // An earlier release takes a longer list for damaged, and warns that erasures are missing.
+        if erasures.hasDropped {
+            writer.write(flag: epoch != nil)
+            erasures.writeDropped(to: &writer)
+        }
         return writer.bytes
     }
 }
@@ -75,10 +80,7 @@ extension Repository {
                 let list = try erasureList(number)
                 guard try list.epoch ?? epoch(at: number, in: names) == manifest.origin.epoch
                 else { continue }
-                // Only the bytes of a list can be added to another.
-                var writer = ByteWriter()
-                list.erasures.write(to: &writer)
-                try ByteReader.readAll(writer.bytes) { try later.erasures.add(from: &$0) }
+                later.erasures.formUnion(list.erasures)
                 if later.faults.isEmpty { later.knownUntilMs = max(later.knownUntilMs, list.atMs) }
             } catch let error as BackupError where error.kind == .damaged {
                 guard try epoch(at: number, in: names) == manifest.origin.epoch else { continue }
@@ -103,6 +105,10 @@ extension Repository {
                 var list = ErasureList(atMs: try reader.readVarint(), erasures: Erasures())
                 try list.erasures.add(from: &reader)
                 if reader.remaining > 0 { list.epoch = try reader.readVarint() }
+                if reader.remaining > 0 {
+                    if try !reader.readFlag() { list.epoch = nil }
+                    try list.erasures.addDropped(from: &reader)
+                }
                 return list
             }
         }

@@ -155,7 +155,7 @@ extension World {
         let before = self
         try before.offline { mended in
             var mending = ConversationMending(conversation, in: mended, atMs: before.nowMs)
-            _ = try mending.run(isTouched: true, listers: [])
+            _ = try mending.run(isTouched: true, hasAllEntries: false, listers: [])
             let keys = before.rows.keyspaces[Int(Keyspace.conversations.rawValue)].map(\.key)
             for key in keys + [KeySchema.head(conversation)] {
                 rows.put(.conversations, key, try mended.queries.view.get(.conversations, key))

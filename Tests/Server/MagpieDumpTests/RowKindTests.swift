@@ -128,6 +128,7 @@ import Testing
         case .wrappedKeys: (KeySchema.wrappedKeys(group, user, 1), wrapped.encoded())
         case .program: (KeySchema.program(group, user), number)
         case .mention: (KeySchema.mention(group, user, at: 7), number)
+        case .dropped: (KeySchema.dropped(group, from: 257), DroppedRow().encoded())
         case .deletion: (KeySchema.deletion(group), DeletionRow(seq: 7, m: 5).encoded())
         case .profile:
             (KeySchema.profile(user), ProfileRow(name: text, displayName: text).encoded())

@@ -94,13 +94,14 @@ extension Applier {
         if let refusal { throw refusal }
     }
 
-    /// An erased message may be answered: the reply and the erasure can cross.
-    private func sender(of seq: EntrySequence, in conversation: ConversationID) throws -> UserID {
+    /// An erased message may be answered: the reply and the erasure can cross. A dropped one has no
+    /// sender.
+    private func sender(of seq: EntrySequence, in conversation: ConversationID) throws -> UserID? {
         let answered = try rows.existingEntry(conversation, seq).entry
         guard case .message = answered.body else {
             throw ServiceError(.invalidArgument, "replyTo: this entry is not a message")
         }
-        return answered.from
+        return level >= .sturdy && answered.from == .server ? nil : answered.from
     }
 
     /// An edit gives a message new text and mentions; what it answers and its media stand.

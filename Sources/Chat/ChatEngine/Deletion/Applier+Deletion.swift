@@ -1,8 +1,8 @@
 import ChatModel
 import LSMTree
 
-/// Deleting a conversation for everybody. Its head, its members' rows and the tombstones of its
-/// messages stay: clients that were away and older backups learn from them what has happened.
+/// Deleting a conversation for everybody. Its head, its members' rows and two bits of each
+/// message stay: clients that were away and older backups learn from them what has happened.
 extension Applier {
     /// One command dismisses so many members.
     private static var dismissedMax: Int { 1_000 }
@@ -58,6 +58,11 @@ extension Applier {
         var dismissed: [UserID] = []
         if let seqs = deletion.nextEntries {
             for seq in seqs { try blank(rows.existingEntry(conversation, seq), by: deletion) }
+            if level >= .sturdy, seqs.upperBound < head.seq,
+                seqs == DroppedRow.seqs(around: seqs.lowerBound)
+            {
+                try drop(seqs, of: conversation)
+            }
             deletion.purgedSeq = seqs.upperBound
             events.append(.entries(conversation, seqs, audience: nil))
         } else {

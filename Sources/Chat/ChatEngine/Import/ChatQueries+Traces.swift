@@ -14,7 +14,10 @@ extension ChatQueries {
         traces.members = try question.members.count { try view.anyMember(conversation, $0) != nil }
         for message in question.messages {
             guard let seq = try view.imported(conversation, message.cid) else { continue }
-            if try view.entry(conversation, seq)?.entry.from ?? message.user == message.user {
+            // A dropped message has no sender any more. Only a direct one must be its people's.
+            let sender = try view.entry(conversation, seq)?.entry.from
+            if sender == nil, question.peer == nil { continue }
+            if sender == nil || sender == message.user {
                 traces.ownMessages += 1
             } else {
                 traces.foreignMessages += 1

@@ -36,8 +36,11 @@ extension ChatQueries {
         let isBehind = try !find(isReversed ? above : below, isReversed: !isReversed, 1).isEmpty
         let (hasMore, times) = (found.count > count, try times(of: conversation, head))
         try prefetch(in: conversation, found.prefix(count)) { try view.entry(conversation, $0) }
-        let entries = try found.prefix(count).sorted().map {
-            times.shown(try view.existingEntry(conversation, $0).entry)
+        // A reply from before level 3 leaves its row behind if its original was dropped first.
+        let entries = try found.prefix(count).sorted().compactMap { seq -> Entry? in
+            let entry = try view.existingEntry(conversation, seq).entry
+            if case .message(let message) = entry.body, message.isErased { return nil }
+            return times.shown(entry)
         }
         return PageView(
             conversation: conversation, entries: entries, hasMore: hasMore,

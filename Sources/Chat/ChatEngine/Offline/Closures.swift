@@ -83,6 +83,7 @@ package struct Closures {
         }
         switch closure {
         case .entry: try note(StoredEntry(key: key, value: value).entry, older)
+        case .droppedEntries: break
         case .groupRules:
             if let before = try older.head(id) { noteRules(of: id, before, try newer()) }
         case .membership:

@@ -27,6 +27,8 @@ struct ConversationMending {
     private var isEncrypted = false
     private var deletion: DeletionRow?
     private var expiredSeq: EntrySequence = 0
+    /// Only rows beside the entries are lost, so a missing entry is one that was dropped.
+    private var areHolesDropped: Bool = false
 
     init(_ id: ConversationID, in rows: OfflineRows, atMs: Milliseconds) {
         (self.id, self.rows, view) = (id, rows, rows.queries.view)
@@ -38,8 +40,10 @@ struct ConversationMending {
 
     /// - Parameters:
     ///   - isTouched: rows of its head and members may be missing.
+    ///   - hasAllEntries: no gap touches its entries.
     ///   - listers: the users who have it in their lists.
-    mutating func run(isTouched: Bool, listers: [UserID]) throws -> Result {
+    mutating func run(isTouched: Bool, hasAllEntries: Bool, listers: [UserID]) throws -> Result {
+        areHolesDropped = isTouched && hasAllEntries
         let (view, id) = (view, id)
         let prefix = KeySchema.partition(id).bytes
         expiredSeq = try view.retention(id).textSeq
@@ -78,6 +82,7 @@ struct ConversationMending {
             if !message.isErased,
                 try entry.seq <= expiredSeq
                     || view.get(.conversations, KeySchema.erased(id, entry.seq)) != nil
+                    || view.dropped(id, around: entry.seq) != nil
             {
                 try eraseAgain(entry.seq, revision: nil)
             }
@@ -110,17 +115,26 @@ struct ConversationMending {
         throws
     {
         guard told.seq < last else { return }
-        result.isInconsistent = true
-        // A lost entry may have removed anybody, or closed the group.
-        members = members.filter { $0.value.left != nil }
-        (told.isOpen, told.openSince) = (false, nil)
         for seq in (told.seq + 1)...last {
+            if let dropped = try view.dropped(id, around: seq)?.entry(id, seq) {
+                (told.m, told.lastAtMs) = (dropped.m, dropped.atMs)
+                continue
+            }
+            if !areHolesDropped {
+                result.isInconsistent = true
+                // A lost entry may have removed anybody, or closed the group.
+                members = members.filter { $0.value.left != nil }
+                (told.isOpen, told.openSince) = (false, nil)
+            }
+            // The next dropped row counts the messages before it.
+            let next = try view.dropped(id, around: seq + DroppedRow.entryCount)
+            let limit = next?.mBefore ?? m
             var body = EntryBody.erase(target: seq)
-            if told.m < m {
+            if told.m < min(m, limit), try view.dropped(id, around: seq) == nil {
                 body = .message(
                     Message(content: MessageContent(text: ""), isErased: true, revision: seq))
                 told.m += 1
-                result.lostMessageCount += 1
+                if !areHolesDropped { result.lostMessageCount += 1 }
             }
             let entry = Entry(
                 conversation: id, seq: seq, m: told.m, cid: nil, from: .server,

@@ -56,6 +56,13 @@ package struct OfflineRows {
             else { return }
             if message.isErased { count += 1 }
         }
+        try scan(.conversations) { key, value in
+            guard RowDefinition.of(.conversations, key: key)?.restore == .newer(.droppedEntries)
+            else { return }
+            for word in try DroppedRow(decoding: Array(value)).messages {
+                count += UInt64(word.nonzeroBitCount)
+            }
+        }
         return count
     }
 
@@ -68,7 +75,7 @@ package struct OfflineRows {
 
     /// Adds all that these rows say is erased.
     package func noteErasures(in erasures: inout Erasures) throws {
-        for keyspace in RowDefinition.keyspaces(with: [.account, .entry]) {
+        for keyspace in RowDefinition.keyspaces(with: [.account, .entry, .droppedEntries]) {
             try scan(keyspace) { try erasures.note(keyspace, key: $0, value: $1) }
         }
     }
@@ -82,7 +89,7 @@ package struct OfflineRows {
             let stored = try StoredEntry(key: key, value: value)
             let entry = stored.entry
             guard erasures.wouldChange(entry) else { return }
-            let isErased = erasures.messages.contains(Erasures.fingerprint(entry))
+            let isErased = erasures.erases(entry)
             try change(shards.shard(of: entry.conversation.slot)) {
                 if try $0.scrub(stored, onlyFiles: !isErased, revision: nil) { count += 1 }
             }

@@ -216,7 +216,10 @@ package struct RowMending {
         var results: [ConversationMending.Result] = []
         func mend(_ id: ConversationID) throws {
             var mending = ConversationMending(id, in: rows, atMs: atMs)
-            let result = try mending.run(isTouched: isTouched(id), listers: listers[id] ?? [])
+            let result = try mending.run(
+                isTouched: isTouched(id),
+                hasAllEntries: !gaps.touch(.entries, KeySchema.partition(id).bytes),
+                listers: listers[id] ?? [])
             if result.isInconsistent || result.isRebuilt { results.append(result) }
             try rows.queries.view.scanMembers(id) { user, _ in
                 try closeIfUnknown(user)

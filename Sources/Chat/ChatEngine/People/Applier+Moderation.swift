@@ -21,6 +21,7 @@ extension Applier {
         _ seq: EntrySequence, in conversation: ConversationID, of user: UserID
     ) throws {
         guard level >= .careful else { throw ServiceError.olderNodes }
+        if try rows.dropped(conversation, around: seq)?.entry(conversation, seq) != nil { return }
         guard var head = try rows.head(conversation),
             let stored = try rows.entry(conversation, seq),
             stored.entry.from == user, case .message(let message) = stored.entry.body

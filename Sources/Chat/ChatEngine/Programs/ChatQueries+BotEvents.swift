@@ -168,6 +168,7 @@ extension ChatQueries {
         }
         if let seq = message.content.replyTo, let head = try view.head(entry.conversation),
             let parent = try view.entry(entry.conversation, seq)?.entry
+                ?? view.dropped(entry.conversation, around: seq)?.entry(entry.conversation, seq)
         {
             let atMs = try times(of: entry.conversation, head).shown(parent.atMs, of: seq)
             found.parent = MessageStamp(seq: seq, atMs: atMs)

@@ -105,7 +105,7 @@ extension ChatQueries {
         return entry
     }
 
-    /// The entries of a span: the log is dense, so every one must be there.
+    /// The entries of a span: the log is dense, so every one must be there or have been dropped.
     private func read(
         _ conversation: ConversationID, _ span: ClosedRange<EntrySequence>,
         of sight: Sight? = nil
@@ -118,7 +118,11 @@ extension ChatQueries {
             to: KeySchema.entry(conversation, span.upperBound &+ 1), isReversed: false
         ) { key, value in
             let start = KeySchema.partitionBytes
-            guard OrderedKey.integer(UInt64.self, in: key, at: start) == next else { return false }
+            guard let seq = OrderedKey.integer(UInt64.self, in: key, at: start), seq >= next else {
+                return false
+            }
+            if seq > next { entries += try view.droppedEntries(conversation, next..<seq) }
+            next = seq
             let stored = try view.decode(.entries, [UInt8](key)) {
                 try EntryCodec.decode(value, conversation: conversation, seq: next)
             }
@@ -126,10 +130,8 @@ extension ChatQueries {
             next += 1
             return true
         }
-        guard next == span.upperBound + 1 else {
-            throw EngineError.missingRow(
-                keyspace: Keyspace.entries.rawValue, key: KeySchema.entry(conversation, next),
-                expected: "an entry at or below the head")
+        if next <= span.upperBound {
+            entries += try view.droppedEntries(conversation, next..<span.upperBound + 1)
         }
         try countReactions(&entries)
         return try present(entries, to: sight)

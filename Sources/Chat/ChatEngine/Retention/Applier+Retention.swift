@@ -29,6 +29,7 @@ extension Applier {
         case .expire(let expiry, let revision, let dueMs):
             try requireDue(revision, dueMs)
             try expire(expiry, in: conversation, &head, row)
+            if level >= .sturdy { try dropExpired(in: conversation, &head) }
         case .indexImports:
             guard level >= .careful else { throw ServiceError.olderNodes }
             try indexImports(in: conversation, row)
@@ -76,6 +77,18 @@ extension Applier {
         append(
             .retention(choice), from: author, to: conversation, &head,
             hears: try audience(conversation))
+        noteChange(conversation, &head)
+    }
+
+    /// One command drops as many entries as it can expire, so dropping keeps pace.
+    private mutating func dropExpired(in conversation: ConversationID, _ head: inout HeadRow) throws
+    {
+        var row = try rows.retention(conversation)
+        guard let seqs = row.nextToDrop(below: head.seq) else { return }
+        try drop(seqs, of: conversation)
+        row.droppedSeq = seqs.upperBound
+        rows.put(.conversations, KeySchema.retention(conversation), row)
+        events.append(.entries(conversation, seqs, audience: nil))
         noteChange(conversation, &head)
     }
 

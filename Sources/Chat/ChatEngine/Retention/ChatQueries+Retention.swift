@@ -133,9 +133,17 @@ extension ChatQueries {
         guard let terms = try terms(in: conversation, wallMs: wallMs),
             let head = try view.head(conversation)
         else { return [] }
-        return try [false, true].compactMap {
+        let ranges = try [false, true].compactMap {
             try dueRange(ofFiles: $0, upTo: head.seq, received: received, terms)
         }
+        guard ranges.isEmpty, terms.row.nextToDrop(below: head.seq) != nil,
+            try level(of: shard(conversation.slot)) >= .sturdy
+        else { return ranges }
+        // An earlier release has left these tombstones. Any expiry drops some, also of nothing new.
+        let change = RetentionChange.expire(
+            Expiry(upTo: terms.row.textSeq, isOfFiles: false), revision: terms.row.revision,
+            dueMs: 0)
+        return [DueRange(command: .retention(conversation, change), uploads: [], isFull: true)]
     }
 
     /// The next step of a conversation's deletion; nil if there is none.

@@ -23,6 +23,14 @@ struct RetentionRow: StoredRow {
     /// choice spares the messages before it.
     var sparedSeq: EntrySequence = 0
     var sparedUntilMs: Milliseconds = 0
+    /// The entries up to here have given way to ``DroppedRow``s.
+    var droppedSeq: EntrySequence = 0
+
+    /// The next entries to drop; nil until all of them have expired. The newest entry always stays.
+    func nextToDrop(below head: EntrySequence) -> ClosedRange<EntrySequence>? {
+        let seqs = DroppedRow.seqs(around: min(droppedSeq, head) + 1)
+        return seqs.upperBound <= textSeq && seqs.upperBound < head ? seqs : nil
+    }
 
     /// The next entries to look at; nil when there is none up to `last`.
     func next(ofFiles: Bool, upTo last: EntrySequence) -> ClosedRange<EntrySequence>? {
@@ -41,7 +49,8 @@ struct RetentionRow: StoredRow {
             choice: try Retention(from: &reader), revision: try reader.readVarint(),
             textSeq: try reader.readVarint(), textM: try reader.readVarint(),
             filesSeq: try reader.readVarint(), sparedSeq: try reader.readVarint(),
-            sparedUntilMs: try reader.readVarint())
+            sparedUntilMs: try reader.readVarint(), droppedSeq: try RowFormat.readRest(&reader) ?? 0
+        )
     }
 
     func write(to writer: inout ByteWriter) {
@@ -49,6 +58,7 @@ struct RetentionRow: StoredRow {
         for number in [revision, textSeq, textM, filesSeq, sparedSeq, sparedUntilMs] {
             writer.write(varint: number)
         }
+        if droppedSeq > 0 { writer.write(varint: droppedSeq) }
     }
 }
 

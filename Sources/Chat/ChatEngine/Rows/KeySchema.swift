@@ -141,6 +141,10 @@ package enum KeySchema {
     static func drift(_ conversation: ConversationID, from seq: EntrySequence) -> [UInt8] {
         key(key(conversation, .drift), then: seq)
     }
+    /// What is left of the entries from one on.
+    static func dropped(_ conversation: ConversationID, from seq: EntrySequence) -> [UInt8] {
+        key(key(conversation, .dropped), then: seq)
+    }
     /// The seq that an imported message became.
     static func imported(_ conversation: ConversationID, _ cid: ClientMessageID) -> [UInt8] {
         key(conversation, .imported, cid)

@@ -99,7 +99,7 @@ extension RowView {
         }
     }
 
-    /// The stored entry, or nil.
+    /// The stored entry; nil if there is none, or if it was dropped.
     func entry(_ conversation: ConversationID, _ seq: EntrySequence) throws -> StoredEntry? {
         let key = KeySchema.entry(conversation, seq)
         guard let bytes = try get(.entries, key) else { return nil }
@@ -108,16 +108,12 @@ extension RowView {
         }
     }
 
-    /// The stored entry, which other rows say exists.
+    /// The stored entry, which other rows say exists, or what stands in for it.
     func existingEntry(
         _ conversation: ConversationID, _ seq: EntrySequence
     ) throws -> StoredEntry {
-        guard let entry = try entry(conversation, seq) else {
-            throw EngineError.missingRow(
-                keyspace: Keyspace.entries.rawValue, key: KeySchema.entry(conversation, seq),
-                expected: "an entry at or below the head")
-        }
-        return entry
+        try entry(conversation, seq)
+            ?? StoredEntry(entry: droppedEntries(conversation, seq..<seq + 1)[0])
     }
 
     /// The message count at an entry, which other rows say exists.
@@ -126,9 +122,7 @@ extension RowView {
     ) throws -> MessageNumber {
         let key = KeySchema.entry(conversation, seq)
         guard let bytes = try get(.entries, key) else {
-            throw EngineError.missingRow(
-                keyspace: Keyspace.entries.rawValue, key: key,
-                expected: "an entry at or below the head")
+            return try existingEntry(conversation, seq).entry.m
         }
         return try decode(.entries, key) { try EntryCodec.messageNumber(bytes) }
     }

@@ -231,3 +231,8 @@ package enum ConversationKind: UInt8, Sendable {
     case direct = 1
     case group = 2
 }
+
+extension EntryBody {
+    /// Whether it is a message, erased or not.
+    package var isMessage: Bool { if case .message = self { true } else { false } }
+}

@@ -91,10 +91,6 @@ extension Event {
     }
 }
 
-extension EntryBody {
-    var isMessage: Bool { if case .message = self { true } else { false } }
-}
-
 extension Audience {
     /// An audience that knows only who may read one entry.
     fileprivate convenience init(

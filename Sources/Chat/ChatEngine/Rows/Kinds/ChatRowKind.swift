@@ -33,6 +33,7 @@ enum ChatRowKind: UInt16, CaseIterable {
     case program = 0x0215
     case mention = 0x0216
     case deletion = 0x0217
+    case dropped = 0x0218
 
     case profile = 0x0300
     case credential = 0x0301
@@ -119,6 +120,10 @@ enum ChatRowKind: UInt16, CaseIterable {
             )
         case .deletion:
             define("deletion", .conversation, [], .row(DeletionRow.self), .newer(.deletion))
+        case .dropped:
+            define(
+                "dropped", .conversation, [.number("from seq")], .row(DroppedRow.self),
+                .newer(.droppedEntries))
         case .profile: define("profile", .user, [], .row(ProfileRow.self), .newer(.lastName))
         case .credential:
             define("credential", .user, [], .secret("passwordHash"), .newer(.password))

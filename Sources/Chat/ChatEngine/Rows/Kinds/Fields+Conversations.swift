@@ -83,6 +83,19 @@ extension RetentionRow: FieldRecord {
         [
             "choice": choice, "revision": revision, "textSeq": textSeq, "textM": textM,
             "filesSeq": filesSeq, "sparedSeq": sparedSeq, "sparedUntilMs": sparedUntilMs.asTime,
+            "droppedSeq": droppedSeq > 0 ? droppedSeq : nil,
+        ]
+    }
+}
+
+extension DroppedRow: FieldRecord {
+    var fields: Fields {
+        func count(_ bits: [UInt64]) -> UInt64 {
+            bits.reduce(0) { $0 + UInt64($1.nonzeroBitCount) }
+        }
+        return [
+            "mBefore": mBefore, "latestMs": latestMs.asTime, "messages": count(messages),
+            "others": count(others),
         ]
     }
 }

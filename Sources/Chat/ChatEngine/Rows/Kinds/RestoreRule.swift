@@ -2,7 +2,7 @@
 enum RestoreRule: Equatable {
     /// What a newer row can close or erase. ``Closures`` has a branch for each case.
     enum Closure: CaseIterable {
-        case entry, groupRules, membership, block, deletion
+        case entry, droppedEntries, groupRules, membership, block, deletion
         case lastName, password, device, account, eventsURL, identities, secondFactor
         case clusterKey, needForInvitation, needForSecondFactor, invitation
     }
