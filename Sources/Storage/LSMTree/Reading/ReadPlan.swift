@@ -132,6 +132,22 @@ extension ReadPlan {
         return cursor
     }
 
+    /// The memtables and runs.
+    var sourceCount: Int { memories.count + runs.count }
+
+    /// One of them, counted from the youngest; nil if it has nothing of `lower ..< upper`.
+    func source(
+        _ depth: Int, at sequence: SequenceNumber, _ lower: [UInt8], _ upper: [UInt8],
+        _ prefix: [UInt8], _ levels: KeyspaceLevels
+    ) throws(TableError) -> MergeSource? {
+        if depth < memories.count {
+            return memories[depth].part._withUnsafeGuaranteedRef { MergeSource($0, at: sequence) }
+        }
+        let run = runs[depth - memories.count]
+        let tables = try run.slice(lower, upper, prefix)
+        return tables.isEmpty ? nil : run.source(tables, levels, nil)
+    }
+
     /// Of `count` ascending tables, the first that may hold rows or tombstones at or after `key`.
     static func firstIndex(
         _ tables: UnsafePointer<Table>, _ count: Int, endingAtOrAfter key: UnsafeRawBufferPointer

@@ -87,6 +87,33 @@ package final class Snapshot: Sendable {
         }
     }
 
+    /// Visits the rows whose keys are `prefix` and one of `numbers`, ascending, until `body`
+    /// returns false. It stops at the first level that has them all, and costs a step a number.
+    ///
+    /// - Precondition: the numbers are above 0, and the prefix is that of the keyspace's filters.
+    package func scan(
+        _ keyspace: Keyspace, prefix: [UInt8], numbers: Range<UInt64>,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
+    ) throws {
+        let place = tree.places[keyspace]
+        precondition(
+            numbers.lowerBound > 0
+                && prefix.count == tree.options.keyspaces[place].filterPrefixLength,
+            "numbers from 1 on follow the prefix of the filters")
+        try view.held?.require(keyspace, from: prefix, to: prefix + [0xFF])
+        var scan = NumberedScan(
+            view.plans[place], view.keyspaces[place], at: sequence, prefix: prefix,
+            below: numbers.upperBound)
+        for number in numbers {
+            let row: UnsafeMutablePointer<ShownRow>?
+            do throws(TableError) { row = try scan.row(number) } catch { throw TreeError(error) }
+            if let row, try !body(row.pointee.userKey, row.pointee.value) { break }
+        }
+        // The rows lie in the scan's sources, and those in this snapshot's view.
+        _ = consume scan
+        withExtendedLifetime(self) {}
+    }
+
     func tables(of keyspace: Keyspace) -> KeyspaceLevels { view.keyspaces[tree.places[keyspace]] }
 
     /// The same moment with other tables in one keyspace, for a ``Salvage``.
