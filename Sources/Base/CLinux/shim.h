@@ -35,3 +35,12 @@ static inline long linux_read_cached(int descriptor, const void *parts, int coun
     const long nowait = 8;
     return syscall(SYS_preadv2, (long)descriptor, parts, (long)count, offset, 0L, nowait);
 }
+
+// The blocks that the calling thread has had to read from a device. See getrusage(2), whose struct
+// has two times of two longs each, and then fourteen counters.
+static inline long linux_blocks_read_by_thread(void) {
+    const long thread = 1;
+    long usage[18] = {0};
+    syscall(SYS_getrusage, thread, usage);
+    return usage[11];
+}

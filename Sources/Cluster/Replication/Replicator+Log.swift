@@ -92,6 +92,7 @@ extension Replicator {
             if room <= 0 { break }
             asked += 1
             guard let write = groups[position].replica.takeWrite(bytesMax: room) else { continue }
+            willWrite?(write.entries)
             bytes += write.entries.reduce(0) { $0 + $1.cost }
             job.writes.append(
                 LogJob.GroupWrite(

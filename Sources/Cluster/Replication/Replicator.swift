@@ -61,6 +61,9 @@ package final class Replicator: @unchecked Sendable {
     let readLane: any Lane
     let complete: @Sendable (LogCompletion) -> Void
 
+    /// Hears of entries as they go to the log, so that their rows can be read meanwhile.
+    package var willWrite: (@Sendable ([Entry]) -> Void)?
+
     /// True while the log lane works on a job.
     package internal(set) var isWriting = false
     /// At the start: an earlier run may have ended before it released what a cut has.

@@ -152,6 +152,7 @@ package final class ShardStore: Sendable {
             files: files, shards: shards, erasableKeyspaces: options.erasableKeyspaces,
             clock: clock, lane: lanes.apply, meters: meters, leadership: leadership,
             machine: machine, outlets: applyOutlets)
+        files.replicator.willWrite = machine.prefetch
         let consensus = ConsensusLoop(
             files: files, clock: clock, options: options, cluster: cluster, meters: meters,
             leadership: leadership,

@@ -13,6 +13,10 @@ package protocol StateMachine: AnyObject {
     /// - Throws: what makes the store stop. A refused command is an answer, no error.
     func apply(_ entry: DecidedBatch) throws
 
+    /// Gets the entries that go to the log, on the consensus lane, and must return at once. They
+    /// may never be decided.
+    var prefetch: (@Sendable ([RaftCore.Entry]) -> Void)? { get }
+
     /// An entry without commands went by.
     func skip(_ shard: ShardID, _ index: LogIndex)
 
@@ -36,6 +40,8 @@ package protocol StateMachine: AnyObject {
 }
 
 extension StateMachine {
+    /// Nothing is read ahead.
+    package var prefetch: (@Sendable ([RaftCore.Entry]) -> Void)? { nil }
     /// Nothing to do.
     package func skip(_ shard: ShardID, _ index: LogIndex) {}
     /// Nothing to do.

@@ -24,6 +24,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     private let tails: TailCache
     private let touches: SearchTouches
     private let innerTimes: InnerTimes
+    private let prefetcher: RowPrefetcher
     private var shards: ShardMap
     /// By the numbers of their shards.
     private var engines: [ChatEngine]
@@ -31,8 +32,10 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
 
     init(
         store: ShardStore, rows: Shards, switchboard: Switchboard, tails: TailCache,
-        touches: SearchTouches, innerTimes: InnerTimes, configuration: NodeConfiguration
+        touches: SearchTouches, innerTimes: InnerTimes, prefetcher: RowPrefetcher,
+        configuration: NodeConfiguration
     ) {
+        self.prefetcher = prefetcher
         self.store = store
         self.rows = rows
         self.switchboard = switchboard
@@ -55,6 +58,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         }
     }
 
+    var prefetch: (@Sendable ([RaftCore.Entry]) -> Void)? { prefetcher.prefetch }
+
     func apply(_ entry: DecidedBatch) throws {
         let (shard, index) = (entry.shard, entry.index)
         let before = store.tree.snapshot()
@@ -63,7 +68,9 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         #else
             let view = before
         #endif
-        let outcome = try engines[Int(shard)].apply(entry.batch, view: view)
+        let outcome = try prefetcher.watching {
+            try engines[Int(shard)].apply(entry.batch, view: view)
+        }
         let (isErasing, hasOnlyMessages) = noteErasures(outcome.events)
         rows.lists.note(outcome, of: shard)
         func write() { entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing) }

@@ -164,7 +164,11 @@ final class NodeBuilder {
         lookUps: liveLookUps, limits: limits, meters: meters, shares: quotas.work)
     lazy var machine = ChatMachine(
         store: store, rows: shards, switchboard: switchboard, tails: tails,
-        touches: storage.touches, innerTimes: innerTimes, configuration: configuration)
+        touches: storage.touches, innerTimes: innerTimes,
+        prefetcher: RowPrefetcher(
+            tree: store.tree, files: seams.fileSystem, clock: seams.clock,
+            lanes: lanes.prefetchers),
+        configuration: configuration)
     private lazy var live = LiveSessions(
         shards: shards, store: store, switchboard: switchboard, lookUps: liveLookUps,
         quotas: quotas, names: names)

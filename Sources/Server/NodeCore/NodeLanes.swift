@@ -14,6 +14,8 @@ package final class NodeLanes: Sendable {
     /// Watches the free space. Writing the ballast takes too long for the timer's lane.
     package let disk: any Lane
     let readers: FairLanes
+    /// Read the rows of commands that the log is still writing.
+    package let prefetchers: LanePool
     package let hashers: FairLanes
     /// Writes uploads.
     package let blobs: LanePool
@@ -35,6 +37,10 @@ package final class NodeLanes: Sendable {
         readers = FairLanes(
             name: "read", count: pools.reads, limit: NodeLimits.questionsMax,
             isSerial: configuration.limits.isRateLimited, scheduler: scheduler)
+        // A job that waits long comes after apply, and is of no use.
+        prefetchers = LanePool(
+            name: "prefetch", count: pools.prefetches, limit: 8 * pools.prefetches,
+            scheduler: scheduler)
         hashers = FairLanes(
             name: "hash", count: pools.hashes, limit: NodeLimits.hashesMax,
             scheduler: scheduler)
@@ -56,6 +62,7 @@ package final class NodeLanes: Sendable {
     package func stopPools() {
         hashers.stop()
         readers.stop()
+        prefetchers.stop()
         searchers.stop()
         blobs.stop()
         shortUploads.stop()

@@ -9,6 +9,8 @@ package struct PoolSizes: Sendable, Equatable {
 
     /// Lanes for queries.
     package var reads: Int
+    /// Lanes that read the rows of commands ahead of apply.
+    package var prefetches: Int { min(reads, 8) }
     /// Lanes for searches.
     package var searches: Int
     /// Lanes for password hashes.

@@ -40,6 +40,7 @@ final class SimulatedFile: File {
         nonisolated(unsafe) let buffer = target
         return try fileSystem.perform(.read, path, bytes: target.count, life: life) {
             (state) throws(DiskError) in
+            state.readCount += 1
             let count = state.inodes[inode]?.read(into: buffer, at: position) ?? 0
             if state.badSectors[inode]?.overlaps(position..<position + count) == true {
                 throw DiskError(.inputOutput, "pread", path)

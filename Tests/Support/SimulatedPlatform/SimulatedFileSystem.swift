@@ -20,6 +20,7 @@ package final class SimulatedFileSystem: FileSystem {
         /// What survives is drawn from this at restart; nil when nothing is lost.
         var pendingCrash: UInt64?
         var operationCount = 0
+        var readCount = 0
         var plan: CrashPlan?
         var faults: [DiskFault] = []
         /// The bytes that cannot be read, by inode. They outlast restarts and renames.
@@ -40,6 +41,9 @@ package final class SimulatedFileSystem: FileSystem {
     package static let unlimited: UInt64 = 1 << 40
 
     let state: Mutex<State>
+
+    /// There is no page cache, so every read counts.
+    package var deviceReadsOfThread: Int { state.withLock { $0.readCount } }
 
     /// An empty file system with a root directory.
     package init(seed: UInt64 = 0) {

@@ -47,6 +47,9 @@ package protocol FileSystem: Sendable {
     /// The number of the device that holds `path`. Renames and links work only within a device.
     func device(_ path: String) throws(DiskError) -> UInt64
 
+    /// A count that grows whenever a read of the calling thread waits for a device.
+    var deviceReadsOfThread: Int { get }
+
     /// Gives a device that has failed a read some time to recover.
     func waitForDevice()
 }
@@ -126,6 +129,9 @@ extension FileSystem {
 
     /// Memory is one device.
     package func device(_ path: String) throws(DiskError) -> UInt64 { 0 }
+
+    /// Memory is no device.
+    package var deviceReadsOfThread: Int { 0 }
 
     /// Memory needs no time.
     package func waitForDevice() {}

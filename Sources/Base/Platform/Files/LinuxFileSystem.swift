@@ -1,3 +1,4 @@
+internal import CLinux
 import Glibc
 
 /// Files of the Linux kernel.
@@ -190,6 +191,9 @@ package struct LinuxFileSystem: FileSystem {
 
     /// By sleeping for a second.
     package func waitForDevice() { sleep(1) }
+
+    /// By getrusage, which counts what misses the page cache.
+    package var deviceReadsOfThread: Int { linux_blocks_read_by_thread() }
 }
 
 /// Turns return values and errno into ``DiskError``.

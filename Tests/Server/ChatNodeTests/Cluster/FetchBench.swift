@@ -151,6 +151,9 @@ final class FetchBench {
             machine: ChatMachine(
                 store: store, rows: parts.shards, switchboard: parts.switchboard,
                 tails: TailCache(), touches: touches, innerTimes: InnerTimes(),
+                prefetcher: RowPrefetcher(
+                    tree: store.tree, files: SimulatedFileSystem(), clock: clock,
+                    lanes: parts.lanes.prefetchers),
                 configuration: configuration),
             outlets: ApplyLoop.Outlets(
                 applied: { _, _ in }, failed: { _ in },
