@@ -25,7 +25,6 @@ package struct StoreSetup: Sendable {
         var tree = TreeOptions(keyspaces: [.store])
         tree.sizeForNode(memtableBytes: min(budget / 8, 512 << 20))
         tree.blockCacheBytes = budget / 2
-        tree.allowsZstd = true
         // Each table keeps a file open, and a program may usually have 1,024.
         tree.tablesMax = 400
         self.init(options: ShardStoreOptions(tree: tree))
