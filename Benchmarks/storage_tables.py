@@ -10,8 +10,10 @@ import json
 import pathlib
 import sys
 import textwrap
+from collections.abc import Callable
+from typing import Any
 
-COLUMNS = ["magpie", "rocksdb", "rocksdb-tuned", "leveldb", "disk"]
+COLUMNS = ["magpie", "rocksdb", "rocksdb-tuned", "rocksdb-zstd", "leveldb", "disk"]
 
 
 def figure(value):
@@ -35,6 +37,10 @@ def table(title, results, cell):
 
 def number(key, scale=1.0):
     return lambda result: None if result.get(key) is None else figure(result[key] * scale)
+
+
+def detail(key: str) -> Callable[[dict[str, Any]], str | None]:
+    return lambda result: number(key)(result.get("details", {}))
 
 
 def latency(result):
@@ -65,7 +71,11 @@ def main(path):
         table("Processor seconds per million operations", results, number("cpuSecondsPerMillion")),
         table("Latency in microseconds, p50 / p99 / p99.9", results, latency),
         table("Bytes given to write calls per byte handed over", writing, number("writeAmplification")),
-        table("Bytes of files per live byte at the end", writing, number("spaceAmplification")),
+        table("Bytes of tables per live byte at the end", writing, detail("bytes of tables per live byte")),
+        table("Megabytes of log and other files at the end", writing, detail("MB of log and other files")),
+        table("Service time in microseconds, p99", results, detail("service p99 us")),
+        table("Microseconds that waking up alone takes, p99", results, detail("wake-up p99 us")),
+        table("Tables written during the reads", results, detail("tables written")),
         table("Blocks read per operation", results, number("blockReadsPerOperation")),
         table("Peak resident memory in MiB", results, lambda r: f"{r['peakRssBytes'] / (1 << 20):.0f}"),
     ]

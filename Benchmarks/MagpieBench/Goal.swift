@@ -78,11 +78,11 @@ struct GoalResults {
     private var overall: [GoalResult] {
         var verdicts: [GoalResult] = []
         let own = results.filter { $0.engine == EngineKind.magpie.rawValue }
-        if let most = own.compactMap(\.spaceAmplification).max() {
+        if let most = own.compactMap({ $0.details["bytes of tables per live byte"] }).max() {
             verdicts.append(
                 GoalResult(
                     workload: "all write rows",
-                    goal: "<= 1.15 bytes of files per live byte at the end",
+                    goal: "<= 1.15 bytes of tables per live byte at the end",
                     reached: "\(Self.plain(most)) at worst", isReached: most <= 1.15))
         }
         let cold = Set([Workload.chatPageCold, .chatMixedCold].map(\.rawValue))

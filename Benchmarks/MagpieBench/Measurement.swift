@@ -60,7 +60,9 @@ struct Measurement: Sendable {
         guard liveBytes > 0 else { return }
         let (diskBytes, live) = (Meter.diskBytes(directory), Double(liveBytes))
         spaceAmplification = Double(diskBytes) / live
-        details["bytes of tables per live byte"] = Double(Meter.tableBytes(directory)) / live
+        let tableBytes = Double(Meter.tableBytes(directory))
+        details["bytes of tables per live byte"] = tableBytes / live
+        details["MB of log and other files"] = (Double(diskBytes) - tableBytes) / 1e6
         peakSpaceAmplification = Double(max(peakBytes, diskBytes)) / live
     }
 

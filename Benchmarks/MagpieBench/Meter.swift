@@ -128,8 +128,11 @@ struct Meter {
 
     /// The files of tables, by the endings that the engines give them.
     static func tables(in directory: String) -> [(path: String, bytes: UInt64)] {
-        files(of: directory).filter { $0.path.hasSuffix(".sst") || $0.path.hasSuffix(".ldb") }
+        files(of: directory).filter { isTable($0.path) }
     }
+
+    /// Whether a file is a table of one of the engines.
+    static func isTable(_ path: String) -> Bool { path.hasSuffix(".sst") || path.hasSuffix(".ldb") }
 
     /// The kind of file system that holds a directory.
     static func fileSystem(_ directory: String) -> String {

@@ -9,7 +9,7 @@ struct StorageCommand: ParsableCommand {
         abstract: "Measure the storage engine beside RocksDB and LevelDB.",
         discussion: """
             Engine magpie is what production runs: a Raft group of one over the log and the tree. \
-            Engine rocksdb gives two columns, rocksdb (stock) and rocksdb-tuned.
+            Engine rocksdb gives three columns: rocksdb (stock), rocksdb-tuned and rocksdb-zstd.
 
             Examples:
               magpie-bench storage
@@ -24,7 +24,7 @@ struct StorageCommand: ParsableCommand {
     @Option(help: "Workloads after commas, or all.")
     var workloads = "all"
 
-    @Option(help: "Engines after commas: magpie, rocksdb, rocksdb-tuned, leveldb.")
+    @Option(help: "Engines after commas: magpie, rocksdb, rocksdb-tuned, rocksdb-zstd, leveldb.")
     var engines = "magpie,rocksdb,leveldb"
 
     @Option(

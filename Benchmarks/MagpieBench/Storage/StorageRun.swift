@@ -68,8 +68,8 @@ struct StorageRun {
         try LinuxFileSystem().makeDirectory(place)
         defer { Files.remove(place) }
         return try BareDisk.perform(
-            file: place + "/bare", fileBytes: 32 << 20, seconds: scale.appendSeconds,
-            countMax: scale.appendsMax)
+            file: place + "/bare", fileBytes: 32 << 20, seconds: 60,
+            countMax: scale.loneAppends)
     }
 
     private func summarize(_ all: [Measurement]) -> [BenchResult] {
@@ -119,34 +119,50 @@ struct FamilyJob: EngineJob {
     private mutating func performPlain<Engine: StorageEngine>(
         _ kind: EngineKind, _ open: (EngineSetup) throws -> Engine
     ) throws {
-        let engine = try open(EngineSetup(directory: directory, layout: .plain))
-        defer { engine.close() }
+        var setup = EngineSetup(directory: directory, layout: .plain)
         var plain = PlainRun(
-            engine: engine, name: kind.rawValue, directory: directory, scale: run.scale,
+            engine: try open(setup), name: kind.rawValue, directory: directory, scale: run.scale,
             seed: run.seed)
+        defer { plain.engine.close() }
         // Reads need rows, whether their making is asked for or not.
         if family == .plain, !wanted.contains(.fillrandom) {
             progress.note("fillrandom, \(kind.rawValue), unmeasured")
             _ = try plain.perform(.fillrandom)
         }
-        try measure(kind) { try plain.perform($0) }
+        try measure(kind) {
+            try Self.reopen(&plain.engine, &setup, for: $0, open)
+            return try plain.perform($0)
+        }
     }
 
     private mutating func performChat<Engine: StorageEngine>(
         _ kind: EngineKind, _ open: (EngineSetup) throws -> Engine
     ) throws {
-        let setup = EngineSetup(
-            directory: directory, layout: .chat,
-            budget: family == .cold ? run.scale.coldBudget : .standard)
-        let engine = try open(setup)
-        defer { engine.close() }
+        var setup = EngineSetup(directory: directory, layout: .chat)
         let chat = ChatRun(
-            engine: engine, name: kind.rawValue, directory: directory, scale: run.scale,
+            engine: try open(setup), name: kind.rawValue, directory: directory, scale: run.scale,
             bodies: run.bodies, seed: run.seed)
+        defer { chat.engine.close() }
         progress.note("loading messages, \(kind.rawValue)")
         try chat.load(family == .cold ? run.scale.coldMessages : run.scale.messages)
+        try chat.engine.settle()
+        try measure(kind) {
+            try Self.reopen(&chat.engine, &setup, for: $0, open)
+            return try chat.perform($0)
+        }
+    }
+
+    /// Opens the store anew if a workload has another budget than the last.
+    private static func reopen<Engine: StorageEngine>(
+        _ engine: inout Engine, _ setup: inout EngineSetup, for workload: Workload,
+        _ open: (EngineSetup) throws -> Engine
+    ) throws {
+        guard setup.budget != workload.budget else { return }
         try engine.settle()
-        try measure(kind) { try chat.perform($0) }
+        engine.close()
+        setup.budget = workload.budget
+        engine = try open(setup)
+        try engine.settle()
     }
 
     private mutating func measure(

@@ -48,7 +48,10 @@ import Testing
         #expect(try Workload.parse("all") == Workload.allCases)
         #expect(try Workload.parse("chat-page,fillseq") == [.fillseq, .chatPage])
         #expect(throws: UsageError.self) { try Workload.parse("fillseq,") }
-        #expect(try EngineKind.parse("rocksdb,magpie") == [.magpie, .rocksdb, .rocksdbTuned])
+        #expect(
+            try EngineKind.parse("rocksdb,magpie") == [
+                .magpie, .rocksdb, .rocksdbTuned, .rocksdbZstd,
+            ])
         #expect(throws: UsageError.self) { try EngineKind.parse("sqlite") }
     }
 
@@ -166,7 +169,7 @@ import Testing
     func weights(scale: Scale) {
         let all = StorageRun.weights(Workload.allCases, EngineKind.allCases, scale)
         // The bare disk has no engine, LevelDB no checkpoints.
-        #expect(all.count == (4 * (Workload.allCases.count - 1) - 1 + 1) * scale.runs)
+        #expect(all.count == (5 * (Workload.allCases.count - 1) - 1 + 1) * scale.runs)
         #expect(all.allSatisfy { $0 > 0 })
     }
 

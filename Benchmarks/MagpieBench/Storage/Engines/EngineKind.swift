@@ -3,12 +3,13 @@ enum EngineKind: String, CaseIterable, Sendable {
     case magpie
     case rocksdb
     case rocksdbTuned = "rocksdb-tuned"
+    case rocksdbZstd = "rocksdb-zstd"
     case leveldb
 
-    /// The engines of a list after commas; `rocksdb` stands for both of its columns.
+    /// The engines of a list after commas; `rocksdb` stands for all of its columns.
     static func parse(_ text: String) throws -> [EngineKind] {
         var named = try text.split(separator: ",", omittingEmptySubsequences: false).map(engine)
-        if named.contains(.rocksdb) { named.append(.rocksdbTuned) }
+        if named.contains(.rocksdb) { named += [.rocksdbTuned, .rocksdbZstd] }
         return allCases.filter(named.contains)
     }
 
@@ -16,8 +17,11 @@ enum EngineKind: String, CaseIterable, Sendable {
     /// compiled for each engine.
     func run<Job: EngineJob>(_ job: inout Job) throws {
         #if canImport(CRocksDB)
-            let isTuned = self == .rocksdbTuned
-            if isRocksDB { return try job.perform(self) { try RocksEngine($0, isTuned: isTuned) } }
+            if isRocksDB {
+                return try job.perform(self) {
+                    try RocksEngine($0, isTuned: self != .rocksdb, usesZstd: self == .rocksdbZstd)
+                }
+            }
         #endif
         #if canImport(CLevelDB)
             if self == .leveldb { return try job.perform(self) { try LevelEngine($0) } }
@@ -26,7 +30,7 @@ enum EngineKind: String, CaseIterable, Sendable {
         try job.perform(self) { try MagpieEngine($0) }
     }
 
-    private var isRocksDB: Bool { self == .rocksdb || self == .rocksdbTuned }
+    private var isRocksDB: Bool { self != .magpie && self != .leveldb }
 
     /// True when a checkpoint is one call.
     var hasCheckpoints: Bool { self != .leveldb }
@@ -54,8 +58,8 @@ enum EngineKind: String, CaseIterable, Sendable {
         switch self {
         case .magpie:
             "production defaults: write buffers 4 x 32 MiB, cache 64 MiB, blocks 8 KiB, filters "
-                + "10 bits, lz4 and on the last level zstd, log segments 8 MiB; every turn of the "
-                + "log synced, also in fills"
+                + "10 bits, lz4, for chat rows zstd on the last level, log segments 8 MiB; "
+                + "every turn of the log synced, also in fills"
         case .rocksdb:
             "stock: write buffers 2 x 64 MiB, cache 64 MiB, default compression, no filter, "
                 + "checksums verified"
@@ -64,6 +68,7 @@ enum EngineKind: String, CaseIterable, Sendable {
                 + "pinned), lz4 below the top two levels, dynamic level bytes, full filter 10 "
                 + "bits, bytes_per_sync 1 MiB, 2 background jobs, pipelined write, 4 "
                 + "recycled logs, prefix extractor and bounds on pages"
+        case .rocksdbZstd: "as tuned, with zstd on the last level"
         case .leveldb:
             "write buffers 2 x 64 MiB, cache 64 MiB, snappy, filter 10 bits, checksums verified"
         }

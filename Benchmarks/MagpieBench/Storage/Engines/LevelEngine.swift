@@ -1,4 +1,5 @@
 #if canImport(CLevelDB)
+    import Bytes
     import CLevelDB
 
     /// LevelDB through its C interface, checksums verified on every read.
@@ -75,27 +76,19 @@
 
         /// LevelDB has neither bounds nor a seek backwards: to the first row behind the page, and
         /// back from there.
-        func page(
-            _ conversation: ConversationName, below seq: UInt64, rows: Int
-        ) throws -> (rows: Int, bytes: Int) {
-            let length = 1 + ConversationName.bytes
-            return try withUnsafeTemporaryAllocation(byteCount: length + 8, alignment: 8) { raw in
-                guard let base = raw.baseAddress else { return (0, 0) }
-                raw[0] = 1
-                conversation.write(to: base + 1)
-                (base + length).storeBytes(of: seq.bigEndian, as: UInt64.self)
-                let cursor = try self.rows()
-                cursor.seek(UnsafeRawBufferPointer(raw))
-                if cursor.isValid { cursor.previous() } else { cursor.seekToLast() }
-                let prefix = UnsafeRawBufferPointer(rebasing: raw[..<length])
-                var (count, bytes) = (0, 0)
-                while cursor.isValid, count < rows, cursor.key.starts(with: prefix) {
-                    count += 1
-                    bytes += cursor.rowBytes
-                    if count < rows { cursor.previous() }
+        func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]] {
+            let cursor = try self.rows()
+            conversation.entryKey(seqs.lowerBound).withUnsafeBytes { cursor.seek($0) }
+            var values: [[UInt8]] = []
+            values.reserveCapacity(seqs.count)
+            conversation.entryKey(seqs.upperBound).withUnsafeBytes { upper in
+                while cursor.isValid, OrderedKey.less(cursor.key, upper) {
+                    values.append(cursor.value)
+                    if values.count == seqs.count { break }
+                    cursor.next()
                 }
-                return (count, bytes)
             }
+            return values
         }
 
         func scan(
@@ -106,7 +99,6 @@
             ([1] + conversation.prefix).withUnsafeBytes { cursor.seek($0) }
             var count = 0
             while cursor.isValid, count < rows, cursor.key.first == 1 {
-                _ = cursor.rowBytes
                 visit(UnsafeRawBufferPointer(rebasing: cursor.key[1...]))
                 count += 1
                 if count < rows { cursor.next() }
@@ -204,11 +196,13 @@
         func previous() { leveldb_iter_prev(iterator) }
         var isValid: Bool { leveldb_iter_valid(iterator) != 0 }
 
-        var rowBytes: Int {
-            var (key, value) = (0, 0)
-            _ = leveldb_iter_key(iterator, &key)
-            _ = leveldb_iter_value(iterator, &value)
-            return key + value
+        var rowBytes: Int { copy(of: key.baseAddress, key.count).count + value.count }
+
+        /// A copy of the row's value. Only when valid.
+        var value: [UInt8] {
+            var count = 0
+            let value = leveldb_iter_value(iterator, &count)
+            return copy(of: value, count)
         }
 
         /// The row's key; lives until the cursor moves. Only when valid.

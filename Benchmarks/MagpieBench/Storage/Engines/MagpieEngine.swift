@@ -7,8 +7,9 @@ import SortedTable
 
 /// The library's store, sized as a node sizes its own.
 ///
-/// For chat rows the log carries commands: a message is logged once and its three rows are made at
-/// apply, as in a node. What a node does beside storage (rules, sessions) is left out.
+/// Plain rows are read through the library's public calls. For chat rows the log carries commands:
+/// a message is logged once and its three rows are made at apply, as in a node. What a node does
+/// beside storage (rules, sessions) is left out.
 final class MagpieEngine: StorageEngine {
     private let store: Store
     private var tree: Tree { store.tree }
@@ -19,7 +20,7 @@ final class MagpieEngine: StorageEngine {
         tree.sizeForNode(
             memtableBytes: setup.tableBytes ?? setup.budget.writeBufferBytes / buffers)
         tree.blockCacheBytes = setup.budget.blockCacheBytes
-        tree.allowsZstd = true
+        tree.allowsZstd = setup.layout == .chat
         if let bytes = setup.tableBytes { tree.tableBytes = bytes }
         var own = StoreSetup(options: ShardStoreOptions(tree: tree))
         own.options.sizeLogForNode()
@@ -37,34 +38,20 @@ final class MagpieEngine: StorageEngine {
 
     func get(_ key: UnsafeRawBufferPointer) throws -> Int? { try store.get(key)?.count }
 
-    func rows() throws -> MagpieRows {
-        MagpieRows(try tree.snapshot().makeIterator(.store))
-    }
+    func rows() throws -> MagpieRows { MagpieRows(try store.snapshot()) }
 
     // MARK: Chat rows
 
     func makeWriter() -> MagpieWriter { MagpieWriter(store.committer) }
 
-    func page(
-        _ conversation: ConversationName, below seq: UInt64, rows: Int
-    ) throws -> (rows: Int, bytes: Int) {
-        let lower = conversation.prefix
-        var upper = OrderedKey.successor(ofPrefix: lower)
-        if seq < .max {
-            var end = OrderedKey(capacity: lower.count + 8)
-            end.append(raw: lower)
-            end.append(seq)
-            upper = end.bytes
+    func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]] {
+        var values: [[UInt8]] = []
+        values.reserveCapacity(seqs.count)
+        try tree.snapshot().scan(.entries, prefix: conversation.prefix, numbers: seqs) { _, value in
+            values.append(Array(value))
+            return true
         }
-        let iterator = try tree.snapshot().makeIterator(.entries, lower: lower, upper: upper)
-        try iterator.seekToLast()
-        var (count, bytes) = (0, 0)
-        while iterator.isValid, count < rows {
-            count += 1
-            bytes += iterator.key.count + iterator.value.count
-            if count < rows { try iterator.previous() }
-        }
-        return (count, bytes)
+        return values
     }
 
     func scan(
@@ -179,17 +166,24 @@ final class MagpieWriter: ChatWriter {
     }
 }
 
-/// A tree's iterator as a cursor.
+/// The library's cursor, which copies each row. It goes in the direction of its last seek.
 final class MagpieRows: RowCursor {
-    private let iterator: TreeIterator
+    private let snapshot: Store.Snapshot
+    private var cursor: Store.Cursor?
+    private var row: (key: [UInt8], value: [UInt8])?
 
-    init(_ iterator: TreeIterator) { self.iterator = iterator }
+    init(_ snapshot: Store.Snapshot) { self.snapshot = snapshot }
 
-    func seekToFirst() throws { try iterator.seekToFirst() }
-    func seekToLast() throws { try iterator.seekToLast() }
-    func seek(_ key: UnsafeRawBufferPointer) throws { try iterator.seek([UInt8](key)) }
-    func next() throws { try iterator.next() }
-    func previous() throws { try iterator.previous() }
-    var isValid: Bool { iterator.isValid }
-    var rowBytes: Int { iterator.key.count + iterator.value.count }
+    func seekToFirst() throws { try begin(snapshot.rows()) }
+    func seekToLast() throws { try begin(snapshot.rows(reversed: true)) }
+    func seek(_ key: UnsafeRawBufferPointer) throws { try begin(snapshot.rows(from: key)) }
+    func next() throws { row = try cursor?.next() }
+    func previous() throws { try next() }
+    var isValid: Bool { row != nil }
+    var rowBytes: Int { row.map { $0.key.count + $0.value.count } ?? 0 }
+
+    private func begin(_ new: Store.Cursor) throws {
+        cursor = new
+        try next()
+    }
 }

@@ -21,9 +21,12 @@
         /// Of the one thread that puts; as in db_bench, it is not made anew for each row.
         private let batch: OpaquePointer
 
-        init(_ setup: EngineSetup, isTuned: Bool) throws {
+        init(_ setup: EngineSetup, isTuned: Bool, usesZstd: Bool = false) throws {
             let directory = setup.directory
             let handles = Self.makeOptions(setup, isTuned: isTuned)
+            if usesZstd {
+                rocksdb_options_set_bottommost_compression(handles, Int32(rocksdb_zstd_compression))
+            }
             options = handles
             self.isTuned = isTuned
             database = try Self.orThrow(Self.checked { rocksdb_open(handles, directory, $0) })
@@ -105,9 +108,9 @@
             }
             guard let slice else { return nil }
             var count = 0
-            _ = rocksdb_pinnableslice_value(slice, &count)
-            rocksdb_pinnableslice_destroy(slice)
-            return count
+            defer { rocksdb_pinnableslice_destroy(slice) }
+            let value = rocksdb_pinnableslice_value(slice, &count)
+            return copy(of: value, count).count
         }
 
         func rows() throws -> RocksRows {
@@ -118,25 +121,16 @@
             RocksWriter(self, batch: try Self.orThrow(rocksdb_writebatch_create()))
         }
 
-        /// Newest first: from the end of the page backwards. A bound ends the walk.
-        func page(
-            _ conversation: ConversationName, below seq: UInt64, rows: Int
-        ) throws -> (rows: Int, bytes: Int) {
-            let length = 1 + ConversationName.bytes
-            let bytes = 2 * length + 8
-            return try withUnsafeTemporaryAllocation(byteCount: bytes, alignment: 8) { raw in
-                guard let base = raw.baseAddress else { return (0, 0) }
-                let bounds = base.assumingMemoryBound(to: CChar.self)
-                raw[0] = 1
-                conversation.write(to: base + 1)
-                (base + length).copyMemory(from: base, byteCount: length)
-                // Rows below the seq, or all of them: no seq is as large as this.
-                let last = seq == .max ? seq : seq - 1
-                (base + 2 * length).storeBytes(of: last.bigEndian, as: UInt64.self)
+        /// A bound ends the walk.
+        func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]] {
+            let (lower, upper) = (
+                conversation.entryKey(seqs.lowerBound), conversation.entryKey(seqs.upperBound)
+            )
+            return try upper.withUnsafeBytes { upper in
                 let options = try Self.orThrow(rocksdb_readoptions_create())
                 defer { rocksdb_readoptions_destroy(options) }
                 rocksdb_readoptions_set_verify_checksums(options, 1)
-                rocksdb_readoptions_set_iterate_lower_bound(options, bounds, length)
+                rocksdb_readoptions_set_iterate_upper_bound(options, upper.chars, upper.count)
                 if isTuned {
                     rocksdb_readoptions_set_prefix_same_as_start(options, 1)
                 } else {
@@ -144,14 +138,17 @@
                 }
                 let iterator = try Self.orThrow(rocksdb_create_iterator(database, options))
                 defer { rocksdb_iter_destroy(iterator) }
-                rocksdb_iter_seek_for_prev(iterator, bounds + length, length + 8)
-                var (count, bytes) = (0, 0)
-                while rocksdb_iter_valid(iterator) != 0, count < rows {
-                    count += 1
-                    bytes += RocksRows.rowBytes(iterator)
-                    if count < rows { rocksdb_iter_prev(iterator) }
+                lower.withUnsafeBytes { rocksdb_iter_seek(iterator, $0.chars, $0.count) }
+                var values: [[UInt8]] = []
+                values.reserveCapacity(seqs.count)
+                while rocksdb_iter_valid(iterator) != 0 {
+                    var count = 0
+                    let value = rocksdb_iter_value(iterator, &count)
+                    values.append(copy(of: value, count))
+                    if values.count == seqs.count { break }
+                    rocksdb_iter_next(iterator)
                 }
-                return (count, bytes)
+                return values
             }
         }
 
@@ -227,13 +224,11 @@
         func next() { rocksdb_iter_next(iterator) }
         func previous() { rocksdb_iter_prev(iterator) }
         var isValid: Bool { rocksdb_iter_valid(iterator) != 0 }
-        var rowBytes: Int { Self.rowBytes(iterator) }
-
-        static func rowBytes(_ iterator: OpaquePointer) -> Int {
-            var (key, value) = (0, 0)
-            _ = rocksdb_iter_key(iterator, &key)
-            _ = rocksdb_iter_value(iterator, &value)
-            return key + value
+        var rowBytes: Int {
+            var (keyBytes, valueBytes) = (0, 0)
+            let key = rocksdb_iter_key(iterator, &keyBytes)
+            let value = rocksdb_iter_value(iterator, &valueBytes)
+            return copy(of: key, keyBytes).count + copy(of: value, valueBytes).count
         }
     }
 #endif

@@ -8,17 +8,14 @@ protocol StorageEngine: AnyObject, Sendable {
 
     /// Sets a key in the plain rows. Returns when the store has taken it, not when it is durable.
     func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws
-    /// Bytes of the value of a key in the plain rows; nil when it is not there.
+    /// Copies the value of a key in the plain rows, and gives its bytes; nil when it is not there.
     func get(_ key: UnsafeRawBufferPointer) throws -> Int?
     /// Walks the plain rows as they are now.
     func rows() throws -> Rows
     /// A writer of messages, for one thread.
     func makeWriter() throws -> Writer
-    /// Reads the newest rows of a conversation below a seq, newest first, and gives how many and
-    /// their bytes. Below `UInt64.max`: the newest there are.
-    func page(
-        _ conversation: ConversationName, below seq: UInt64, rows: Int
-    ) throws -> (rows: Int, bytes: Int)
+    /// Copies of the values of some entries, ascending. A program knows the seqs from the head.
+    func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]]
     /// Reads entries forwards from a conversation's first key on, across conversations; each row's
     /// key, without its keyspace, goes to `visit`.
     func scan(
@@ -56,6 +53,12 @@ protocol ChatWriter: AnyObject {
     func load(_ message: ChatMessage) throws
 }
 
+/// A copy of a peer's bytes, for a program that keeps them. Magpie's library hands out copies too.
+@inline(never)
+func copy(of start: UnsafeRawPointer?, _ count: Int) -> [UInt8] {
+    Array(UnsafeRawBufferPointer(start: start, count: count))
+}
+
 /// A place among the plain rows.
 protocol RowCursor: AnyObject {
     func seekToFirst() throws
@@ -65,7 +68,7 @@ protocol RowCursor: AnyObject {
     func next() throws
     func previous() throws
     var isValid: Bool { get }
-    /// Bytes of the row's key and value, both fetched. Only when valid.
+    /// Bytes of the row's key and value, both copied. Only when valid.
     var rowBytes: Int { get }
 }
 
@@ -77,7 +80,7 @@ struct EngineError: Error, CustomStringConvertible {
 }
 
 /// Memory that every engine may use: write buffers and block cache.
-struct MemoryBudget: Sendable {
+struct MemoryBudget: Equatable, Sendable {
     /// Bytes of all write buffers together.
     let writeBufferBytes: Int
     /// Bytes of the block cache.
@@ -89,12 +92,10 @@ struct MemoryBudget: Sendable {
     /// Of every row but those that say otherwise.
     static let standard = MemoryBudget(writeBufferBytes: 128 << 20, blockCacheBytes: 64 << 20)
 
-    /// The budget under which data of a size is four times the memory; two thirds are write
-    /// buffers, as in ``standard``.
-    static func quarter(of dataBytes: Int) -> MemoryBudget {
-        let bytes = max(dataBytes / 4, 3 << 20)
-        return MemoryBudget(writeBufferBytes: bytes / 3 * 2, blockCacheBytes: bytes / 3)
-    }
+    /// Of the reads beside writes: memtables so small that flushes and compactions run meanwhile.
+    static let busy = MemoryBudget(writeBufferBytes: 8 << 20, blockCacheBytes: 64 << 20)
+    /// Of the cold rows.
+    static let cold = MemoryBudget(writeBufferBytes: 8 << 20, blockCacheBytes: 8 << 20)
 }
 
 /// How a store is opened.
@@ -116,7 +117,7 @@ enum StoreLayout: Sendable {
 /// Versions that results state.
 enum Versions {
     /// Of the benchmark: raised when a workload's meaning changes.
-    static let bench = "2.0.0"
+    static let bench = "3.0.0"
     /// Of the storage under test.
     static let magpie = Release.version
 }

@@ -19,6 +19,17 @@ struct ConversationName: Sendable {
         }
     }
 
+    /// The key of an entry in a store without keyspaces.
+    func entryKey(_ seq: UInt64) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: ChatRowBuilder.entryKeyBytes) { target, count in
+            guard let base = UnsafeMutableRawPointer(target.baseAddress) else { return }
+            base.storeBytes(of: 1, as: UInt8.self)
+            write(to: base + 1)
+            base.storeBytes(of: seq.bigEndian, toByteOffset: 1 + Self.bytes, as: UInt64.self)
+            count = ChatRowBuilder.entryKeyBytes
+        }
+    }
+
     /// Writes the shared bytes.
     @inline(__always)
     func write(to target: UnsafeMutableRawPointer) {

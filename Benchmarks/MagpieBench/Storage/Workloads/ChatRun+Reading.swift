@@ -4,12 +4,30 @@ import Synchronization
 
 /// Pages, and look-ups of dedup rows.
 extension ChatRun {
-    /// Pages for a time, while nothing stays in the page cache.
+    /// Pages for a time, with little of the data in memory.
     func coldPage() throws -> Measurement {
-        let dropper = PageCacheDropper(directory)
-        defer { dropper.stop() }
         let end = Meter.now() &+ UInt64(scale.coldSeconds * 1e9)
-        return try page(.chatPageCold) { _ in Meter.now() < end }
+        return try beyondMemory { try page(.chatPageCold) { _ in Meter.now() < end } }
+    }
+
+    private func beyondMemory(_ measure: () throws -> Measurement) throws -> Measurement {
+        let group = scale.coldLimitBytes.flatMap { MemoryGroup(limitBytes: $0) }
+        let dropper = group == nil ? PageCacheDropper(directory) : nil
+        defer {
+            dropper?.stop()
+            group?.leave()
+        }
+        PageCacheDropper.drop(directory)
+        var measurement = try measure()
+        measurement.details["MiB of the control group"] = group.map { Double($0.limitBytes >> 20) }
+        measurement.details["MiB of tables"] = Double(Meter.tableBytes(directory) >> 20)
+        return measurement
+    }
+
+    /// The seqs of the newest page of a conversation, or of the page that ends at a seq.
+    func page(of conversation: Int, upTo last: UInt64 = .max) -> Range<UInt64> {
+        let end = min(last, sequences[conversation].load(ordering: .relaxed)) + 1
+        return (max(end, 51) - 50)..<end
     }
 
     /// The newest 50 rows of Zipf conversations, one after the other.
@@ -18,10 +36,9 @@ extension ChatRun {
         var wrong = 0
         let measurement = try closedLoop(workload, while: goesOn) {
             let conversation = zipf.next(&generator)
-            let page = try engine.page(
-                ConversationName(number: conversation), below: .max, rows: 50)
-            let there = sequences[conversation].load(ordering: .relaxed)
-            if page.rows != Int(min(50, there)) { wrong += 1 }
+            let seqs = page(of: conversation)
+            let values = try engine.page(ConversationName(number: conversation), seqs)
+            if values.count != seqs.count { wrong += 1 }
         }
         guard wrong == 0 else { throw EngineError("\(name): \(wrong) pages are not whole") }
         return measurement
@@ -68,7 +85,8 @@ extension ChatRun {
     }
 
     /// Of 100 pages 80 are the newest of a Zipf conversation, 15 end at a drawn seq of one, five
-    /// are the newest of any. Two threads ask for them at a fixed rate, four append.
+    /// are the newest of any. Two threads ask for them at a fixed rate, four append with a sync
+    /// each, and one imports other conversations, so that tables are flushed and merged.
     func mixed(_ workload: Workload, pagesPerSecond: Double) throws -> Measurement {
         let pages = OpenLoop.Stream(name: "page", rate: pagesPerSecond, threads: 2) {
             [self] thread in
@@ -76,14 +94,13 @@ extension ChatRun {
             return { [self] in try readMixed(&generator) }
         }
         let seconds = workload == .chatMixed ? scale.openSeconds : scale.coldSeconds
-        return try openLoop(workload, pages, beside: appender, seconds: seconds, unit: "pages")
+        return try openLoop(
+            workload, pages, beside: [appender, importer], seconds: seconds, unit: "pages")
     }
 
-    /// The same while nothing stays in the page cache.
+    /// The same with little of the data in memory.
     func coldMixed() throws -> Measurement {
-        let dropper = PageCacheDropper(directory)
-        defer { dropper.stop() }
-        return try mixed(.chatMixedCold, pagesPerSecond: scale.rates.coldPages)
+        try beyondMemory { try mixed(.chatMixedCold, pagesPerSecond: scale.rates.coldPages) }
     }
 
     private func readMixed(_ generator: inout SplitMix64) throws {
@@ -91,14 +108,29 @@ extension ChatRun {
         let conversation =
             kind < 95 ? zipf.next(&generator) : Int(generator.next() % UInt64(scale.conversations))
         let there = sequences[conversation].load(ordering: .relaxed)
-        let below =
-            (80..<95).contains(kind) && there > 0 ? 1 + generator.next() % there : UInt64.max
-        let page = try engine.page(
-            ConversationName(number: conversation), below: below, rows: 50)
+        let last = (80..<95).contains(kind) && there > 0 ? 1 + generator.next() % there : there
+        let seqs = page(of: conversation, upTo: last)
         // A writer draws its seq before it commits.
-        let sure = min(there, below - 1)
-        guard page.rows + 4 >= Int(min(50, sure)) else {
+        guard try engine.page(ConversationName(number: conversation), seqs).count + 4 >= seqs.count
+        else {
             throw EngineError("\(name): a page is not whole")
+        }
+    }
+
+    /// One thread that loads messages, 16 at a time, into conversations that nobody reads.
+    private var importer: OpenLoop.Stream {
+        OpenLoop.Stream(name: "import", rate: scale.rates.imports, threads: 1, burst: 16) {
+            [self] _ in
+            let writer = try engine.makeWriter()
+            var generator = SplitMix64(seed: seed &+ 35)
+            var count: UInt64 = 0
+            return { [self] in
+                for _ in 0..<16 {
+                    let number = scale.conversations + Int(count / 500)
+                    try writer.load(message(count % 500 + 1, of: number, &generator))
+                    count += 1
+                }
+            }
         }
     }
 

@@ -13,7 +13,8 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
         let cid: UInt64
     }
 
-    let engine: Engine
+    /// Another one over the same files may take its place between two workloads.
+    var engine: Engine
     let name: String
     let directory: String
     let scale: Scale
@@ -111,7 +112,12 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
     func next(_ generator: inout SplitMix64) -> ChatMessage {
         let conversation = zipf.next(&generator)
         let seq = sequences[conversation].add(1, ordering: .relaxed).newValue
-        return ChatMessage(
+        return message(seq, of: conversation, &generator)
+    }
+
+    func message(_ seq: UInt64, of conversation: Int, _ generator: inout SplitMix64) -> ChatMessage
+    {
+        ChatMessage(
             conversation: ConversationName(number: conversation), seq: seq,
             user: generator.next() % 100_000, cid: generator.next(),
             timeMs: 1_700_000_000_000 &+ seq, body: bodies.body(generator.next()))
@@ -124,13 +130,12 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
         let latch = Latch(lanes.count)
         let meter = Meter(directory)
         let watch = DiskWatch(directory)
-        let deadline = Meter.now() &+ UInt64(scale.appendSeconds * 1e9)
         for (place, lane) in lanes.enumerated() {
             let salt = UInt64(place) &* 1_000 &+ UInt64(workload.writers)
             lane.submit { [self] in
                 let share = write(
-                    SplitMix64(seed: SplitMix64.mix(seed ^ salt)), until: deadline,
-                    max: scale.appendsMax / workload.writers)
+                    SplitMix64(seed: SplitMix64.mix(seed ^ salt)),
+                    count: scale.appends(workload) / workload.writers)
                 shares.withLock { $0.append(share) }
                 latch.countDown()
             }
@@ -167,13 +172,13 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
         (0..<scale.conversations).count { sequences[$0].load(ordering: .relaxed) > 0 }
     }
 
-    private func write(_ seed: SplitMix64, until deadline: UInt64, max: Int) -> Share {
+    private func write(_ seed: SplitMix64, count: Int) -> Share {
         var share = Share()
         var generator = seed
         do {
             let writer = try engine.makeWriter()
             var last = Meter.now()
-            while share.messages < max, last < deadline {
+            while share.messages < count {
                 let message = next(&generator)
                 try writer.commit(message)
                 share.latencies.recordLap(since: &last)

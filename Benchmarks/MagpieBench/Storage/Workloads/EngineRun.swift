@@ -30,17 +30,23 @@ extension EngineRun {
 
     /// Times readers beside writers, both at a fixed rate. `unit` names the reads in the results.
     func openLoop(
-        _ workload: Workload, _ readers: OpenLoop.Stream, beside writers: OpenLoop.Stream,
+        _ workload: Workload, _ readers: OpenLoop.Stream, beside writers: [OpenLoop.Stream],
         seconds: Double, unit: String
     ) throws -> Measurement {
         let meter = Meter(directory)
-        let outcomes = try OpenLoop(streams: [readers, writers], seconds: seconds).wait()
+        let watch = DiskWatch(directory)
+        let outcomes = try OpenLoop(streams: [readers] + writers, seconds: seconds).wait()
+        _ = watch.stop()
         let reading = meter.reading
         try engine.drain()
         var measurement = Measurement(
             workload, name, operations: outcomes[0].done, reading, outcomes[0].latencies)
         measurement.details["offered \(unit)/s"] = readers.rate
         measurement.details["share of \(unit) served"] = outcomes[0].share
+        measurement.details["service p50 us"] = outcomes[0].service.summary.p50Us
+        measurement.details["service p99 us"] = outcomes[0].service.summary.p99Us
+        measurement.details["wake-up p99 us"] = outcomes[0].wakeUps.summary.p99Us
+        measurement.details["tables written"] = Double(watch.newTableCount)
         measurement.noteWriters(outcomes[1])
         return measurement
     }

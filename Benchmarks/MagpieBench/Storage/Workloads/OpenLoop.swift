@@ -23,6 +23,10 @@ final class OpenLoop: Sendable {
     /// What became of a stream.
     struct Outcome: Sendable {
         var latencies = Latencies()
+        /// The times of the operations alone.
+        var service = Latencies()
+        /// How late the threads woke up, which is the latency of an engine that does nothing.
+        var wakeUps = Latencies()
         var done = 0
         var offered = 0
         var failure: EngineError?
@@ -71,6 +75,8 @@ final class OpenLoop: Sendable {
 
     private static func add(_ one: OpenLoop.Outcome, to all: inout OpenLoop.Outcome) {
         all.latencies.add(one.latencies)
+        all.service.add(one.service)
+        all.wakeUps.add(one.wakeUps)
         all.done += one.done
         all.offered += one.offered
         all.failure = all.failure ?? one.failure
@@ -89,9 +95,14 @@ final class OpenLoop: Sendable {
                 if intended >= end { break }
                 outcome.offered += stream.burst
                 if Meter.now() >= last { continue }
+                let isEarly = Meter.now() < intended
                 Self.sleep(until: intended)
+                let begun = Meter.now()
                 try work()
-                outcome.latencies.record(Meter.now() &- intended)
+                let ended = Meter.now()
+                outcome.latencies.record(ended &- intended)
+                outcome.service.record(ended &- begun)
+                if isEarly { outcome.wakeUps.record(begun &- intended) }
                 outcome.done += stream.burst
             }
         } catch {

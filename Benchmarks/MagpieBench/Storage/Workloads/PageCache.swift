@@ -56,10 +56,16 @@ final class DiskWatch: Sendable {
     private let directory: String
     private let lane = ThreadScheduler().lane("disk-watch")
     private let most = Mutex<UInt64>(0)
+    private let firstTables: Set<String>
+    private let newTables: Mutex<Set<String>> = Mutex([])
+
+    /// The tables that it has seen appear.
+    var newTableCount: Int { newTables.withLock { $0.count } }
 
     /// Looks ten times a second until ``stop()``.
     init(_ directory: String) {
         self.directory = directory
+        firstTables = Set(Meter.tables(in: directory).map(\.path))
         lane.submit { [weak self] in self?.tick() }
     }
 
@@ -70,8 +76,11 @@ final class DiskWatch: Sendable {
     }
 
     private func tick() {
-        let bytes = Meter.diskBytes(directory)
+        let files = Meter.files(of: directory)
+        let bytes = files.reduce(0) { $0 + $1.bytes }
         most.withLock { $0 = max($0, bytes) }
+        let tables = files.map(\.path).filter { Meter.isTable($0) && !firstTables.contains($0) }
+        newTables.withLock { $0.formUnion(tables) }
         lane.submit(after: .milliseconds(100)) { [weak self] in self?.tick() }
     }
 }

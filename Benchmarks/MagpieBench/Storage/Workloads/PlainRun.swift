@@ -187,6 +187,6 @@ struct PlainRun<Engine: StorageEngine>: EngineRun {
             }
         }
         return try openLoop(
-            workload, readers, beside: writer, seconds: scale.openSeconds, unit: "reads")
+            workload, readers, beside: [writer], seconds: scale.openSeconds, unit: "reads")
     }
 }

@@ -17,7 +17,7 @@ struct RestartRun<Engine: StorageEngine> {
     }
 
     /// Another process loads messages, all of them in its log and memtable, and is killed; then the
-    /// store is opened here and the newest page of a conversation read.
+    /// store is opened here and a page of a conversation read.
     private func restart() throws -> Measurement {
         let place = directory + "/restart"
         try LinuxFileSystem().makeDirectory(place)
@@ -29,7 +29,7 @@ struct RestartRun<Engine: StorageEngine> {
         let engine = try open(EngineSetup(directory: place, layout: .chat))
         defer { engine.close() }
         let opened = Meter.now()
-        _ = try engine.page(ConversationName(number: 0), below: .max, rows: 50)
+        _ = try engine.page(ConversationName(number: 0), 1..<51)
         let read = Meter.now()
         let reading = meter.reading
         let chat = ChatRun(
@@ -37,9 +37,8 @@ struct RestartRun<Engine: StorageEngine> {
             seed: seed)
         chat.noteLoaded(scale.backlog)
         for number in 0..<scale.conversations {
-            let there = chat.sequences[number].load(ordering: .relaxed)
-            let page = try engine.page(ConversationName(number: number), below: .max, rows: 50)
-            guard page.rows == Int(min(50, there)) else {
+            let seqs = chat.page(of: number)
+            guard try engine.page(ConversationName(number: number), seqs).count == seqs.count else {
                 throw EngineError("\(kind.rawValue): messages are missing after the kill")
             }
         }

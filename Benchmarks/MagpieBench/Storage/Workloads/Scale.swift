@@ -12,18 +12,18 @@ struct Scale: Sendable {
     var conversations: Int
     /// Messages there before the chat rows.
     let messages: Int
-    /// Messages of an append row at most.
-    let appendsMax: Int
-    /// Seconds of an append row at most.
-    let appendSeconds: Double
+    /// Messages that one writer appends. All engines get the same data, however fast they are.
+    let loneAppends: Int
     /// Pages read, hot.
     let pages: Int
     /// Seconds of rows at a fixed rate.
     let openSeconds: Double
     /// What comes a second in those.
     let rates: Rates
-    /// Messages of the cold rows, whose memory is a quarter of their bytes.
+    /// Messages of the cold rows.
     let coldMessages: Int
+    /// What the process may add to its memory and to the page cache in them; nil for no limit.
+    let coldLimitBytes: Int?
     /// Seconds of cold pages at most.
     let coldSeconds: Double
     /// Seconds that a store gets to give space back unasked, and as many when asked.
@@ -50,42 +50,49 @@ struct Scale: Sendable {
         let coldPages: Double
         /// Messages beside those, and beside dedup look-ups, from four threads, synced.
         let appends: Double
+        /// Messages beside the pages that nobody waits for.
+        let imports: Double
 
         static let standard = Rates(
-            reads: 8_000, seeks: 2_000, writes: 16_000, pages: 2_000, coldPages: 400, appends: 500)
+            reads: 8_000, seeks: 2_000, writes: 16_000, pages: 2_000, coldPages: 400, appends: 500,
+            imports: 8_000)
     }
 
     /// Whether it works at all: for tests.
     static let smoke = Scale(
         name: "smoke", keys: 500, reads: 200, seeks: 20, conversations: 20, messages: 300,
-        appendsMax: 100, appendSeconds: 10, pages: 20, openSeconds: 0.1,
+        loneAppends: 20, pages: 20, openSeconds: 0.1,
         rates: Rates(
-            reads: 500, seeks: 200, writes: 1_000, pages: 200, coldPages: 50, appends: 100),
-        coldMessages: 300, coldSeconds: 0.1, spaceSeconds: 0.2, backlog: 300, tables: 2, runs: 1)
+            reads: 500, seeks: 200, writes: 1_000, pages: 200, coldPages: 50, appends: 100,
+            imports: 500),
+        coldMessages: 300, coldLimitBytes: nil, coldSeconds: 0.1, spaceSeconds: 0.2, backlog: 300,
+        tables: 2, runs: 1)
     /// About six minutes.
     static let quick = Scale(
         name: "quick", keys: 1_000_000, reads: 300_000, seeks: 30_000, conversations: 10_000,
-        messages: 200_000, appendsMax: .max, appendSeconds: 4, pages: 40_000, openSeconds: 3,
-        rates: .standard, coldMessages: 200_000, coldSeconds: 3, spaceSeconds: 3,
+        messages: 200_000, loneAppends: 10_000, pages: 40_000, openSeconds: 5,
+        rates: .standard, coldMessages: 1_000_000, coldLimitBytes: 32 << 20, coldSeconds: 4,
+        spaceSeconds: 3,
         backlog: 80_000, tables: 100, runs: 1)
     /// About twenty minutes: as quick, three times.
     static let medium = Scale(
         name: "medium", keys: 1_000_000, reads: 300_000, seeks: 30_000, conversations: 10_000,
-        messages: 200_000, appendsMax: .max, appendSeconds: 4, pages: 40_000, openSeconds: 4,
-        rates: .standard, coldMessages: 400_000, coldSeconds: 4, spaceSeconds: 3,
+        messages: 200_000, loneAppends: 10_000, pages: 40_000, openSeconds: 6,
+        rates: .standard, coldMessages: 1_000_000, coldLimitBytes: 32 << 20, coldSeconds: 5,
+        spaceSeconds: 3,
         backlog: 80_000, tables: 200, runs: 3)
     /// Ten times the data, three runs.
     static let full = Scale(
         name: "full", keys: 10_000_000, reads: 2_000_000, seeks: 200_000, conversations: 10_000,
-        messages: 2_000_000, appendsMax: .max, appendSeconds: 20, pages: 300_000, openSeconds: 30,
-        rates: .standard, coldMessages: 4_000_000, coldSeconds: 30, spaceSeconds: 30,
+        messages: 2_000_000, loneAppends: 100_000, pages: 300_000, openSeconds: 30,
+        rates: .standard, coldMessages: 10_000_000, coldLimitBytes: 400 << 20, coldSeconds: 30,
+        spaceSeconds: 30,
         backlog: 80_000, tables: 1_000, runs: 3)
 
-    /// Bytes that a message adds to a store, with a body of the synthetic corpus.
-    static let messageBytes = 240
-
-    /// Memory of the cold rows.
-    var coldBudget: MemoryBudget { .quarter(of: coldMessages * Self.messageBytes) }
+    /// The messages of an append row, which then takes about as long with any number of writers.
+    func appends(_ workload: Workload) -> Int {
+        loneAppends * (workload.writers == 1 ? 1 : workload.writers == 8 ? 4 : 12)
+    }
 
     /// What a workload's data is, for results.
     func data(of workload: Workload, bodies: String) -> String {
@@ -94,10 +101,10 @@ struct Scale: Sendable {
             return "\(conversations) conversations, Zipf 0.99, \(messages) messages before; "
                 + "bodies 36-300 B: \(bodies)"
         case .cold:
-            return "cold rows: \(coldMessages) messages, "
-                + "\(coldMessages * Self.messageBytes >> 20) MiB, with "
-                + "\(coldBudget.bytes >> 20) MiB of write buffers and cache for every engine; the "
-                + "files are dropped from the page cache every 20 ms (posix_fadvise DONTNEED)"
+            return
+                "cold rows: \(coldMessages) messages, \(MemoryBudget.cold.bytes >> 20) MiB of "
+                + "write buffers and cache, and a control group for the page cache; where the "
+                + "details name none, the files leave the page cache every 20 ms"
         case .restart:
             return "restart: \(backlog) messages in the log and the memtable; files as the kill "
                 + "left them, in the page cache"
@@ -119,7 +126,8 @@ struct Scale: Sendable {
         case .readseq, .readreverse: Double(keys) * 1e-6
         case .seekrandom: Double(seeks) * 60e-6
         case .readwhilewriting, .seekrandomwhilewriting: openSeconds + 1
-        case .chatAppend1, .chatAppend8, .chatAppend64, .bareFdatasync: appendSeconds + 1.5
+        case .chatAppend1, .chatAppend8, .chatAppend64, .bareFdatasync:
+            Double(loneAppends) * 3e-4 + 1.5
         case .chatPage: Double(pages) * 40e-6
         case .chatDedup, .chatMixed: openSeconds + 1
         case .checkpoint: 0.5 + Double(messages) * 1e-6

@@ -36,7 +36,7 @@ enum Workload: String, CaseIterable, Sendable {
     case chatMixed = "chat-mixed"
     /// A second store of what is there, by hard links; a memtable is written out for it.
     case checkpoint
-    /// `chat-page` with data four times the memory, nothing of it in the page cache.
+    /// `chat-page` with four times as much data as the process and its page cache may hold.
     case chatPageCold = "chat-page-cold"
     /// `chat-mixed` likewise.
     case chatMixedCold = "chat-mixed-cold"
@@ -73,6 +73,11 @@ enum Workload: String, CaseIterable, Sendable {
         case .chatAppend64: 64
         default: 1
         }
+    }
+
+    /// The memory of the engines.
+    var budget: MemoryBudget {
+        family == .cold ? .cold : measure == .p99 ? .busy : .standard
     }
 
     /// Workloads that share a store run together.
