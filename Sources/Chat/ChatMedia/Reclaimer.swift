@@ -13,6 +13,8 @@ final class Reclaimer: @unchecked Sendable {
 
     /// Commands that are proposed side by side.
     private static let batchMax = 256
+    /// A pass that finds so many steps ends there, and the next one follows after the least pause.
+    private static let verdictsMax: Int = 65_536
     /// Passes take at most one part in so many of the time.
     private static let pauseFactor: Milliseconds = 100
     private static let pauseMsMax: Milliseconds = 600_000
@@ -22,6 +24,7 @@ final class Reclaimer: @unchecked Sendable {
     private let site: MediaSite
     /// How long the last pass over the rows took.
     private var passMs: Milliseconds = 0
+    private var passCount: Int = 0
 
     init(_ site: MediaSite) { self.site = site }
 
@@ -39,9 +42,11 @@ final class Reclaimer: @unchecked Sendable {
         }
         behindBarrier { [self] queries in
             let startMs = site.nowMs
-            let verdicts = try queries.verdicts(unsentMs: site.options.unsentMs)
+            passCount += 1
+            let verdicts = try queries.verdicts(
+                unsentMs: site.options.unsentMs, limit: Self.verdictsMax, round: passCount)
             let fetchedMs = Milliseconds((queries.view.remote?.byteCount ?? 0) / Self.bytesPerMs)
-            passMs = site.nowMs - startMs + fetchedMs
+            passMs = verdicts.count < Self.verdictsMax ? site.nowMs - startMs + fetchedMs : 0
             guard verdicts.contains(where: { $0.fate.state == .due([]) }) else {
                 return propose(verdicts[...])
             }

@@ -138,26 +138,26 @@ final class Stocktaking: @unchecked Sendable {
         }
         site.sizes.withLock { [sizes] in if silent.isEmpty || $0 == nil { $0 = sizes } }
         var unknown: [BlobHash] = []
-        for hash in blobs.hashes {
+        try blobs.visitHashes { hash in
             switch BlobName(hash) {
             case .file(let blob):
-                if silent.contains(queries.shards.shard(of: blob.slot)) { continue }
+                if silent.contains(queries.shards.shard(of: blob.slot)) { return }
                 if try queries.blob(blob) != nil {
                     if !isOwn(blob) { foreign.append((hash, [blob])) }
-                    continue
+                    return
                 }
                 if try queries.fate(blob) == nil { unknown.append(hash) } else { drop(hash) }
                 // Its record may have come while the rows were fetched.
                 if queries.view.remote != nil, !isOwn(blob), blobs.contains(hash) {
                     foreign.append((hash, [blob]))
                 }
-            case .part: continue
+            case .part: return
             case nil:
-                guard silent.isEmpty else { continue }
+                guard silent.isEmpty else { return }
                 if let files = shared[hash], !files.contains(where: isOwn) {
                     foreign.append((hash, files))
                 }
-                if named.contains(hash) { continue }
+                if named.contains(hash) { return }
                 let isDone =
                     released.contains(hash) || !blobs.contains(hash) && !blobs.hasReadErrors
                 if isDone { drop(hash) } else { unknown.append(hash) }

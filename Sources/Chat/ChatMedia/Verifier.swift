@@ -13,11 +13,13 @@ final class Verifier: @unchecked Sendable {
     private static let saveIntervalMs: Milliseconds = 60_000
     /// What a file costs at least, for the seek.
     private static let fileBytesMin: UInt64 = 16 << 10
+    /// A round lists so many blobs at a time.
+    private static let listedMax: Int = 16_384
 
     private let site: MediaSite
     private let volumes: VolumeWatch
     private var pace = Pace(bytesPerSecond: 1)
-    /// What is left to read, and how much of the first is read. Nil while none runs.
+    /// The next blobs to read, and how much of the first is read. Nil while none runs.
     private var left: ArraySlice<BlobHash>?
     private var offset: UInt64 = 0
     /// When the last round ended, by the wall clock.
@@ -48,12 +50,14 @@ final class Verifier: @unchecked Sendable {
         site.report.withLock { $0.damagedFiles = volumes.takeRescuedCount() }
         volumes.reread()
         let isRunning = left != nil
-        let hashes = site.blobs.hashes { $0 >= saved.next ?? $0 }
+        func isLeft(_ hash: BlobHash) -> Bool { hash >= saved.next ?? hash }
+        let hashes = site.blobs.hashes(limit: Self.listedMax, where: isLeft)
         (left, offset) = (hashes[...], hashes.first == saved.next ? saved.offset : 0)
         pace = Pace(bytesPerSecond: bytesPerSecond)
         saveAtMs = site.nowMs + Self.saveIntervalMs
-        let bytes = hashes.reduce(0) { $0 + (site.blobs.size($1) ?? 0) }
-        site.report.withLock { $0.unverifiedBytes = bytes - min(bytes, offset) }
+        var bytes: UInt64 = 0
+        site.blobs.visitHashes { if isLeft($0) { bytes += site.blobs.size($0) ?? 0 } }
+        site.report.withLock { [bytes] in $0.unverifiedBytes = bytes - min(bytes, offset) }
         if !isRunning { step() }
     }
 
@@ -83,6 +87,9 @@ final class Verifier: @unchecked Sendable {
         let isSound = read(hash, range)
         offset = range.upperBound
         if !isSound || offset == size { (left, offset) = (left?.dropFirst(), 0) }
+        if left?.isEmpty == true {
+            left = site.blobs.hashes(limit: Self.listedMax) { $0 > hash }[...]
+        }
         site.report.withLock { report in
             report.unverifiedBytes -= min(report.unverifiedBytes, UInt64(range.count))
             if !isSound { report.damagedFiles += 1 }

@@ -140,9 +140,31 @@ package final class BlobStore: Sendable {
     /// All blobs that are here, corrupt ones included, sorted by hash.
     package var hashes: [BlobHash] { hashes { _ in true } }
 
-    /// Some of them.
-    package func hashes(where isWanted: (BlobHash) -> Bool) -> [BlobHash] {
-        state.withLock { Array($0.index.locations.keys) }.filter(isWanted).sorted()
+    /// The first of them that are wanted. It needs memory only for those.
+    package func hashes(limit: Int = .max, where isWanted: (BlobHash) -> Bool) -> [BlobHash] {
+        var found: [BlobHash] = []
+        var bound: BlobHash?
+        visitHashes { hash in
+            guard bound.map({ hash < $0 }) ?? true, isWanted(hash) else { return }
+            found.append(hash)
+            guard found.count / 2 >= limit else { return }
+            found = Array(Set(found).sorted().prefix(limit))
+            if found.count == limit { bound = found.last }
+        }
+        return Array(Set(found).sorted().prefix(limit))
+    }
+
+    /// Visits the blobs volume by volume, without holding a lock meanwhile. A blob that is written
+    /// or moved during the visit may come twice, or not at all.
+    package func visitHashes(_ body: (BlobHash) throws -> Void) rethrows {
+        for id in state.withLock({ Array($0.index.volumes.keys) }).sorted() {
+            let hashes = state.withLock { state in
+                state.index.volumes[id]?.hashes.filter { state.index.locations[$0]?.volume == id }
+            }
+            // A blob that was mended stands in its volume twice.
+            var seen: Set<BlobHash> = []
+            for hash in hashes ?? [] where seen.insert(hash).inserted { try body(hash) }
+        }
     }
 
     // MARK: Writing

@@ -46,6 +46,33 @@ import Testing
         #expect(try world.run(.registerBlob(file)).code == .conflict)
     }
 
+    @Test("Beyond the limit of a pass, shown files are still kept and the others go in turns")
+    mutating func boundedPass() throws {
+        let blobs = (2...60).map(Make.blob)
+        for (number, blob) in blobs.enumerated() {
+            try world.run(
+                .registerBlob(
+                    BlobRecord(blob: blob, contentHash: [1], uploader: ann, type: "a/b", size: 1)))
+            if number < 30 {
+                try world.send(
+                    "", by: ann, to: room, media: [MediaReference(blob: blob, name: "a")])
+            }
+        }
+        try world.run(.setFate(blobs[0], BlobFate(step: 1, .condemned)))
+        world.nowMs += 60_000
+        _ = try world.run([])
+        for round in 0..<30 {
+            let verdicts = try world.ask.verdicts(unsentMs: 60_000, limit: 8, round: round)
+            #expect(verdicts.count <= 8)
+            for (blob, var fate) in verdicts {
+                if fate.state == .due([]) { fate.state = .due([world.nowMs]) }
+                try world.run(.setFate(blob, fate))
+            }
+        }
+        #expect(try blobs.filter { try world.ask.fate($0)?.isKept == true } == Array(blobs[..<30]))
+        #expect(try blobs[30...].allSatisfy { try world.ask.blob($0) == nil })
+    }
+
     @Test("A group's picture is kept while the group shows it, and no longer")
     mutating func groupPicture() throws {
         let picture = GroupProfile(avatar: file.blob.description)

@@ -2,8 +2,8 @@ import Bytes
 package import ChatModel
 import LSMTree
 
-/// Which blobs there are, and which of them nothing shows any more. Nothing is counted: one pass
-/// over the rows is exact.
+/// Which blobs there are, and which of them nothing shows any more. Nothing is counted: a pass
+/// over the rows finds out.
 extension ChatQueries {
     /// Nil for an unknown blob, and for one of level 1 that was not taken up yet.
     package func fate(_ blob: BlobID) throws -> BlobFate? { try view.fate(blob) }
@@ -51,19 +51,27 @@ extension ChatQueries {
         try visit(.media, field: 0, without: shards) { try body(view.row(.media, $0, value: $1)) }
     }
 
-    /// The next step of every blob that has one to take. ``BlobFate/State/due(_:)`` comes without
-    /// times: those must be read behind a read barrier that begins after this call.
+    /// The next step of the first blobs that have one to take. ``BlobFate/State/due(_:)`` comes
+    /// without times: those must be read behind a read barrier that begins after this call.
     ///
-    /// - Parameter unsentMs: so long an upload waits for its first message.
-    package func verdicts(unsentMs: Milliseconds) throws -> [(blob: BlobID, fate: BlobFate)] {
-        let (shown, times) = (try shownBlobs(), try innerTimes())
+    /// - Parameters:
+    ///   - unsentMs: so long an upload waits for its first message.
+    ///   - limit: bounds the verdicts, and with them the memory.
+    ///   - round: differs from call to call. Among more shown files than `limit`, a call overlooks
+    ///     a few that nothing shows, and the next call overlooks others.
+    package func verdicts(unsentMs: Milliseconds, limit: Int = 65_536, round: Int = 0) throws -> [(
+        blob: BlobID, fate: BlobFate
+    )] {
+        var shown = ShownFiles(exactMax: limit, seed: round)
+        try visitShownBlobs { shown.insert($0) }
+        let times = try innerTimes()
         var verdicts: [(blob: BlobID, fate: BlobFate)] = []
-        try visitBlobs { record in
-            let blob = record.blob
+        /// Files on their way out that the filter takes for shown. Only the rows may pardon them.
+        var doubted: [BlobID: Bool] = [:]
+        func judge(_ blob: BlobID, _ fate: BlobFate?, isShown: Bool) throws {
             let nowMs = times[shards.place(of: blob.slot)]
-            let fate = try view.fate(blob)
             let next: BlobFate.State? =
-                switch (fate?.state, shown.contains(blob)) {
+                switch (fate?.state, isShown) {
                 case (nil, _), (.condemned, true), (.due, true): .kept(sinceMs: nowMs)
                 case (.kept(let sinceMs), false):
                     try nowMs >= sinceMs &+ unsentMs || !mayLoad(nil, blob) ? .condemned : nil
@@ -72,6 +80,21 @@ extension ChatQueries {
                 case (.kept, true), (.deleted, _): nil
                 }
             if let next { verdicts.append((blob, BlobFate(step: (fate?.step ?? 0) + 1, next))) }
+        }
+        try visitBlobs { record in
+            guard verdicts.count < limit else { return }
+            let (fate, isShown) = (try view.fate(record.blob), shown.mayContain(record.blob))
+            if isShown, !shown.isExact, fate?.isKept == false {
+                if doubted.count < limit { doubted[record.blob] = false }
+            } else {
+                try judge(record.blob, fate, isShown: isShown)
+            }
+        }
+        if doubted.isEmpty { return verdicts }
+        try visitShownBlobs { if doubted[$0] != nil { doubted[$0] = true } }
+        for (blob, isShown) in doubted.sorted(by: { $0.key < $1.key }) where verdicts.count < limit
+        {
+            try judge(blob, view.fate(blob), isShown: isShown)
         }
         return verdicts
     }
