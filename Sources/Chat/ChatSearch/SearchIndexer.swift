@@ -181,6 +181,10 @@ package final class SearchIndexer: @unchecked Sendable {
             }
         }
         if !looks.isEmpty {
+            // Right after a start, a search would otherwise find nothing in a sound index.
+            for shard in shards where shard.isClosed && shard.dueNs == 0 && !shard.mustRebuild {
+                open(shard)
+            }
             var budget = SearchLimits.catchUpRows
             let isLate = !workOff(&budget)
             for look in looks { look.answer(views(look.shards, isLate: isLate)) }
