@@ -2,13 +2,14 @@
 """Measures one node as its history grows: see docs/benchmarks/years.md.
 
     Benchmarks/search/make_chitchat.py chitchat.jsonl
-    Benchmarks/years.py chitchat.jsonl ./years-data --copies 4 39
+    Benchmarks/years.py chitchat.jsonl ./years-data --copies 4 39 --erase --files 200000
 
 The same people send the corpus again and again, each time into new groups. After each number of
 copies, the node is started anew and measured. A directory that is not empty is gone on with.
 """
 
 import argparse
+import contextlib
 import http.client
 import json
 import random
@@ -29,6 +30,9 @@ from typing import Any
 from urllib.parse import urlencode
 
 CHUNK = 4_000
+# The oldest message, which --erase takes back.
+SECRET = "quokkas zigzag vexingly"
+STORED = {"tables": "tree/*.sst", "segments": "search/*/*.segment"}
 
 
 class Node:
@@ -47,6 +51,8 @@ class Node:
                 sys.exit(f"the server has ended; see {options.data}.log")
             time.sleep(0.002)
         self.start_ms = (time.monotonic() - began) * 1000
+        self.admin_command: list[str] = [options.magpie, "admin"]
+        self.data: Path = Path(options.data)
 
     def is_ready(self) -> bool:
         try:
@@ -57,8 +63,9 @@ class Node:
     def request(self, method: str, path: str, token: str = "", body: object = None) -> tuple[int, bytes]:
         connection = vars(self.local).pop("connection", None) or http.client.HTTPConnection("127.0.0.1", self.port)
         headers = {"Authorization": f"Bearer {token}"} if token else {}
-        data = None if body is None else json.dumps(body).encode()
-        connection.request(method, path, data, {"Content-Type": "application/json", **headers})
+        data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+        kind = "application/octet-stream" if data is body else "application/json"
+        connection.request(method, path, data, {"Content-Type": kind, **headers})
         response = connection.getresponse()
         answer = response.status, response.read()
         self.local.connection = connection
@@ -69,11 +76,29 @@ class Node:
             time.sleep(0.1)
         if answer[0] >= 300:
             sys.exit(f"{method} {path}: {answer}")
-        return json.loads(answer[1])
+        return json.loads(answer[1] or "null")
 
-    def megabytes(self, field: str) -> int:
-        lines = Path(f"/proc/{self.process.pid}/status").read_text().splitlines()
-        return next(int(line.split()[1]) for line in lines if line.startswith(field)) // 1024
+    def admin(self, *words: str) -> subprocess.CompletedProcess[str]:
+        command = [*self.admin_command, *words, "--data", str(self.data)]
+        return subprocess.run(command, capture_output=True, text=True, check=False)
+
+    def figure(self, file: str, field: str) -> int:
+        """A number that Linux keeps of the process."""
+        lines = Path(f"/proc/{self.process.pid}/{file}").read_text().splitlines()
+        return next(int(line.split()[1]) for line in lines if line.startswith(field))
+
+    def files(self, pattern: str) -> dict[Path, int]:
+        """The sizes of some of its files. A merge may delete one meanwhile."""
+        while True:
+            with contextlib.suppress(FileNotFoundError):
+                return {path: path.stat().st_size for path in self.data.glob(pattern)}
+
+    def settle(self) -> None:
+        """Waits until it has written next to nothing for five seconds."""
+        written = -(1 << 20)
+        while (now := self.figure("io", "wchar")) - written > 100_000:
+            written = now
+            time.sleep(5)
 
     def stop(self) -> None:
         self.process.terminate()
@@ -151,6 +176,8 @@ class History:
         known = json.loads(self.path.read_text()) if self.path.exists() else {"people": [], "copies": []}
         self.people: list[dict[str, Any]] = known["people"]
         self.copies: list[dict[str, str]] = known["copies"]
+        # Mapped files are left out, since the kernel takes their pages back when it needs them.
+        self.peak_kilobytes: int = 0
 
     def token(self, person: int) -> str:
         return str(self.people[person]["token"])
@@ -160,11 +187,16 @@ class History:
         for number in range(len(self.people), self.people_count):
             account = {"username": f"person{number}", "password": "correct horse battery"}
             self.people.append(node.call("POST", "/v1/accounts", body=account))
+        if not self.copies:
+            group = node.call("POST", "/v1/conversations", self.token(0), {"kind": "GROUP"})["id"]
+            path = f"/v1/conversations/{group}/entries"
+            sent = node.call("POST", path, self.token(0), {"text": SECRET, "cid": str(uuid.uuid4())})
+            self.people[0]["secret"] = f"{path}/{sent['seq']}"
         senders, rates = Senders(node, [person["token"] for person in self.people]), []
         while len(self.copies) < copies:
             with ThreadPoolExecutor(16) as pool:
                 groups = dict(pool.map(lambda room: self.found(node, room), self.members))
-            rates.append(self.send(senders, groups))
+            rates.append(self.send(node, senders, groups))
             self.copies.append(groups)
             print(f"copy {len(self.copies)}: {rates[-1]:,.0f} a second", file=sys.stderr)
         senders.close()
@@ -176,7 +208,7 @@ class History:
         group = {"kind": "GROUP", "members": [self.people[other]["user"]["id"] for other in others]}
         return str(room), node.call("POST", "/v1/conversations", self.token(owner), group)["id"]
 
-    def send(self, senders: Senders, groups: dict[str, str]) -> float:
+    def send(self, node: Node, senders: Senders, groups: dict[str, str]) -> float:
         chunks: list[dict[int, list[bytes]]] = []
         for number, (room, person, text) in enumerate(self.messages):
             if number % CHUNK == 0:
@@ -188,6 +220,7 @@ class History:
             if number % 32 == 0:
                 senders.keep_alive()
             senders.send(chunk)
+            self.peak_kilobytes = max(self.peak_kilobytes, node.figure("status", "RssAnon"))
         return len(self.messages) / (time.monotonic() - began)
 
 
@@ -227,30 +260,83 @@ def read(node: Node, history: History) -> dict[str, float]:
     }
 
 
+def erase(node: Node, history: History) -> dict[str, object]:
+    """Sends a line to every group, erases the oldest message, and sees what a purge rewrites."""
+    senders = Senders(node, [person["token"] for person in history.people])
+    for groups in history.copies:
+        lines = defaultdict(list)
+        for room, members in history.members.items():
+            line = {"conversation": groups[str(room)], "cid": str(uuid.uuid4()), "text": "Still here."}
+            lines[min(members)].append(frame({"send": line}))
+        senders.send(lines)
+    senders.close()
+    node.settle()
+    before = {name: node.files(pattern) for name, pattern in STORED.items()}
+    was_found = node.admin("erasure", "verify", SECRET).returncode != 0
+    node.call("DELETE", history.people[0]["secret"], history.token(0))
+    node.admin("erasure", "purge").check_returncode()
+    node.settle()
+    figures: dict[str, object] = {"found before": was_found}
+    for name, sizes in before.items():
+        gone = [size for path, size in sizes.items() if not path.exists()]
+        figures[f"{name} rewritten"] = f"{len(gone)} of {len(sizes)}"
+        figures[f"MB of {name} rewritten"] = f"{sum(gone) / 1e6:.1f} of {sum(sizes.values()) / 1e6:.1f}"
+    return figures | {"verify": node.admin("erasure", "verify", SECRET).stdout.splitlines()}
+
+
+def upload(node: Node, history: History, count: int) -> None:
+    """Files of 9 kB, each of them different."""
+
+    def one(number: int) -> None:
+        node.call("POST", "/v1/media", history.token(number % history.people_count), random.randbytes(9_000))
+
+    with ThreadPoolExecutor(16) as pool:
+        for _ in pool.map(one, range(count)):
+            pass
+
+
+def restart(node: Node, options: argparse.Namespace) -> tuple[Node, dict[str, float]]:
+    """Starts the node five times, and gives the medians of what a start takes."""
+    times, reads = [], []
+    for _ in range(5):
+        node.stop()
+        node = Node(options)
+        times.append(node.start_ms)
+        reads.append(node.figure("io", "syscr"))
+    return node, {"start ms": round(statistics.median(times)), "reads of a start": statistics.median(reads)}
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("corpus", help="JSON lines with conversation, sender and text")
     parser.add_argument("data", help="the node's data directory")
     parser.add_argument("--copies", type=int, nargs="+", default=[4, 39], help="when to measure")
+    parser.add_argument("--erase", action="store_true", help="then erase the oldest message")
+    parser.add_argument("--files", type=int, default=0, help="then upload so many files, and start again")
     parser.add_argument("--magpie", default=".build/release/magpie", help="the server")
     parser.add_argument("--port", type=int, default=23900)
     options = parser.parse_args()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    history = History(options.corpus, options.data)
-    for copies in options.copies:
-        node = Node(options)
-        try:
+    history, node = History(options.corpus, options.data), Node(options)
+    try:
+        for copies in options.copies:
             rates = history.grow(node, copies)
-            figures = {"messages": len(history.copies) * len(history.messages), "peak MB": node.megabytes("VmHWM")}
-            figures |= {"own MB": node.megabytes("RssAnon"), "sends a second": round(statistics.mean(rates[-3:] or [0]))}
-            starts = []
-            for _ in range(5):
-                node.stop()
-                node = Node(options)
-                starts.append(node.start_ms)
-            print(json.dumps(figures | {"start ms": round(statistics.median(starts))} | read(node, history)), flush=True)
-        finally:
-            node.stop()
+            node.settle()
+            figures: dict[str, float] = {"messages": len(history.copies) * len(history.messages)}
+            figures["sends a second"] = round(statistics.mean(rates[-3:] or [0]))
+            figures["peak MiB"] = history.peak_kilobytes // 1024
+            node, starts = restart(node, options)
+            node.settle()
+            figures |= {f"MB of {name}": sum(node.files(pattern).values()) / 1e6 for name, pattern in STORED.items()}
+            print(json.dumps(figures | starts | read(node, history)), flush=True)
+        if options.erase:
+            print(json.dumps(erase(node, history)), flush=True)
+        if options.files:
+            upload(node, history, options.files)
+            node, starts = restart(node, options)
+            print(json.dumps({"files": options.files} | starts), flush=True)
+    finally:
+        node.stop()
 
 
 if __name__ == "__main__":
