@@ -16,7 +16,7 @@ extension Tree {
         }
         guard let (frozen, view) = work else { return }
         do throws(TableError) {
-            guard let tables = try flush(frozen.memtable, view) else { return }
+            guard let tables = try flush(frozen, view) else { return }
             let added = (tables + frozen.ingested).map { (level: 0, table: $0) }
             switch install(remove: [], add: added, frozen: frozen) {
             case .done: break
@@ -41,10 +41,12 @@ extension Tree {
     }
 
     /// One table per keyspace that has rows. Nil when the tree closed meanwhile.
-    private func flush(_ memtable: Memtable, _ view: View) throws(TableError) -> [TableHandle]? {
+    private func flush(_ frozen: FrozenMemtable, _ view: View) throws(TableError) -> [TableHandle]?
+    {
+        let usesZstd = store.usesZstd || state.withLock { frozen.lastSequence >= $0.zstdSequence }
         var tables: [TableHandle] = []
         func pause() { flushPacer.giveWay { flushUrgency } }
-        for (place, part) in memtable.parts.enumerated() {
+        for (place, part) in frozen.memtable.parts.enumerated() {
             let own = part.rangeTombstones()
             if part.rows == 0 && own == nil { continue }
             #if PlantedBugs
@@ -54,7 +56,8 @@ extension Tree {
             let older = OlderTables(loose: shape.levels[0], levels: Array(shape.levels[1...]))
             let tombstones = own?.newestTombstones.filter { older.mayHold($0) }
             let output = TableOutput(
-                store, options.keyspaces[place], tombstones: tombstones ?? [])
+                store, options.keyspaces[place], tombstones: tombstones ?? [],
+                usesZstd: usesZstd && shape.isLowest(0))
             var cursor = MergeCursor(capacity: 1, at: InternalKey.sequenceMax)
             cursor.add(MergeSource(part, at: InternalKey.sequenceMax))
             var rewriter = Rewriter(
@@ -170,6 +173,7 @@ extension Tree {
                 in: &state)
             if let frozen {
                 state.installedState = frozen.state
+                noteZstd(state)
                 // The new tables may make a compaction due, so the tree is not quiet yet.
                 state.mustLook = true
             }

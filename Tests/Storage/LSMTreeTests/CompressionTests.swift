@@ -25,7 +25,7 @@ struct CompressionTests {
         }
     }
 
-    @Test("zstd comes only once it is allowed, only to the last level, and only by merges")
+    @Test("zstd comes only once it is allowed, and only to the lowest level")
     func lastLevel() throws {
         let stage = try TreeStage(seed: 1, Harness.manualOptions)
         defer { stage.tree.close() }
@@ -44,6 +44,21 @@ struct CompressionTests {
         write(stage, conversation: 1)
         stage.sink(Harness.messages)
         #expect(try encodings(stage) == [[.fields], [.fields]])
+        #expect(try stage.difference() == nil)
+    }
+
+    @Test("A flush uses zstd while level 0 is the lowest, from the cut on that allows it")
+    func levelZero() throws {
+        let stage = try TreeStage(seed: 1, Harness.manualOptions)
+        defer { stage.tree.close() }
+        stage.tree.allowZstd(from: 41)
+        write(stage, conversation: 1)
+        #expect(try encodings(stage) == [[.lz4]])
+        #expect(!stage.tree.store.usesZstd)
+
+        write(stage, conversation: 2)
+        #expect(try encodings(stage) == [[.fields], [.lz4]])
+        #expect(stage.tree.store.usesZstd)
         #expect(try stage.difference() == nil)
     }
 }

@@ -62,7 +62,7 @@ final class ApplyLoop: @unchecked Sendable {
         case installed([ShardPosition])
         /// What was erased is to leave the tables now.
         case purge
-        /// Tables may use zstd once a cut holds what is applied.
+        /// Tables may use zstd from the cut on that holds what is applied.
         case allowZstd
         /// What is applied is to be in tables now.
         case flush(Answer<Void>)
@@ -117,8 +117,6 @@ final class ApplyLoop: @unchecked Sendable {
     private var arriving: [ShardID: [ShardID]] = [:]
     /// The positions of the cut for which a purge waits.
     private var purgeCut: [ShardPosition]?
-    /// The positions of the cut for which zstd waits.
-    private var zstdCut: [ShardPosition]?
     private var flushes: FlushWaiters = FlushWaiters()
     /// The lane's work is counted up to this reading of the clock.
     private var countedNs: UInt64 = 0
@@ -160,7 +158,7 @@ final class ApplyLoop: @unchecked Sendable {
             case .compare(let node, let marks): compare(marks, of: node)
             case .installed(let positions): noteInstalled(positions)
             case .purge: isPurgeWanted = true
-            case .allowZstd: zstdCut = files.positions
+            case .allowZstd: files.tree.allowZstd(from: files.tree.lastSequence)
             case .flush(let answer): flush(answer)
             case .tick: tick()
             }
@@ -440,10 +438,6 @@ final class ApplyLoop: @unchecked Sendable {
             holds(wanted) || files.position(of: wanted.shard)?.isVacant == true
         }
         flushes.finish(where: isSettled)
-        if zstdCut?.allSatisfy(isSettled) == true {
-            zstdCut = nil
-            files.tree.allowZstd()
-        }
         if let cut = purgeCut, cut.allSatisfy(holds) {
             purgeCut = nil
             purge()

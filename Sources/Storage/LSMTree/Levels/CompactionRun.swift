@@ -109,7 +109,8 @@ private final class Rewrite {
         let next = plan.outputLevel + 1
         let below = next < TreeOptions.levelCount ? levels.shape.levels[next] : []
         output = TableOutput(
-            store, keyspace, tombstones: kept ?? [], level: plan.outputLevel,
+            store, keyspace, tombstones: kept ?? [],
+            usesZstd: store.usesZstd && plan.outputLevel == LevelShape.last,
             cutter: OutputCutter(store.options, tableBytes: plan.tableBytes, below: below))
         cursor = MergeCursor(capacity: runs.count, at: InternalKey.sequenceMax)
         let isLast = levels.shape.levels[next...].allSatisfy(\.isEmpty)

@@ -34,6 +34,9 @@ struct LevelShape: Sendable, Equatable {
     /// Bytes of all tables.
     var bytes: UInt64 { sizes.reduce(0, +) }
 
+    /// Whether no table lies below a level.
+    func isLowest(_ level: Int) -> Bool { levels[(level + 1)...].allSatisfy(\.isEmpty) }
+
     /// How many tables there are.
     var tableCount: Int { levels.reduce(0) { $0 + $1.count } }
 

@@ -8,7 +8,7 @@ import SortedTable
 final class TableOutput {
     private let store: TableStore
     private let keyspace: KeyspaceOptions
-    private let level: Int
+    private let usesZstd: Bool
     /// Nil: everything in one table.
     private let cutter: OutputCutter?
     private let tombstones: [RangeTombstone]
@@ -25,12 +25,12 @@ final class TableOutput {
     /// - Parameter tombstones: disjoint and ascending, as ``RangeTombstoneSet/newestTombstones``.
     init(
         _ store: TableStore, _ keyspace: KeyspaceOptions, tombstones: [RangeTombstone],
-        level: Int = 0, cutter: OutputCutter? = nil
+        usesZstd: Bool = false, cutter: OutputCutter? = nil
     ) {
         self.store = store
         self.keyspace = keyspace
         self.tombstones = tombstones
-        self.level = level
+        self.usesZstd = usesZstd
         self.cutter = cutter
     }
 
@@ -67,7 +67,7 @@ final class TableOutput {
         madeFiles.append(fileID)
         file = made
         writer = TableWriter(
-            file: made, fileID: fileID, options: store.tableOptions(keyspace, level: level))
+            file: made, fileID: fileID, options: store.tableOptions(keyspace, usesZstd: usesZstd))
     }
 
     private func finishTable(before end: [UInt8]?) throws(TableError) {

@@ -33,7 +33,7 @@ final class TablePurge {
         (self.table, self.store, self.floor) = (table, store, floor)
         output = TableOutput(
             store, store.options.keyspaces[plan.keyspace], tombstones: table.metadata.tombstones,
-            level: level)
+            usesZstd: store.usesZstd && levels.shape.isLowest(level))
         phase = .searching(younger.filter { $0.metadata.properties.maxSequence > floor }[...], nil)
     }
 

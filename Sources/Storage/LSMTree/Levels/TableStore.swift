@@ -45,16 +45,11 @@ final class TableStore: Sendable {
 
     var usesZstd: Bool { options.isCompressed && allowsZstd.load(ordering: .relaxed) }
 
-    /// The last level holds nine tenths of the rows and is rewritten least, so zstd pays there.
-    private func compression(_ keyspace: KeyspaceOptions, level: Int) -> TableCompression {
-        if level == LevelShape.last, usesZstd, keyspace.allowsZstd { return .zstd }
-        return options.isCompressed ? .lz4 : .none
-    }
-
-    func tableOptions(_ keyspace: KeyspaceOptions, level: Int) -> TableOptions {
-        TableOptions(
+    func tableOptions(_ keyspace: KeyspaceOptions, usesZstd: Bool) -> TableOptions {
+        let compression: TableCompression = usesZstd && keyspace.allowsZstd ? .zstd : .lz4
+        return TableOptions(
             keyspace: keyspace.keyspace.rawValue, blockBytes: options.blockBytes,
-            compression: compression(keyspace, level: level), fields: keyspace.fields,
+            compression: options.isCompressed ? compression : .none, fields: keyspace.fields,
             filterBitsPerKey: options.filterBitsPerKey,
             filterPrefixLength: keyspace.filterPrefixLength, isNumbered: keyspace.isNumbered,
             isExpiring: keyspace.isExpiring, isPointRead: keyspace.isPointRead)
