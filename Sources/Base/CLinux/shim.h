@@ -1,4 +1,4 @@
-// These calls of Linux are missing from Swift's Glibc module. All are hints, and may fail.
+// These calls of Linux are missing from Swift's Glibc module. Callers ignore their failures.
 #include <stdint.h>
 #include <sys/syscall.h>
 
@@ -43,4 +43,18 @@ static inline long linux_blocks_read_by_thread(void) {
     long usage[18] = {0};
     syscall(SYS_getrusage, thread, usage);
     return usage[11];
+}
+
+// Sleeps if the 32-bit word is still `seen`, until a wake with one of `bits` or a time of
+// CLOCK_MONOTONIC. It may also return for no reason. See FUTEX_WAIT_BITSET in futex(2).
+static inline void linux_futex_wait(void *word, uint32_t seen, uint32_t bits, uint64_t until_ns) {
+    const long wait_bitset = 9, is_private = 128;
+    const long until[2] = {(long)(until_ns / 1000000000), (long)(until_ns % 1000000000)};
+    syscall(SYS_futex, word, wait_bitset | is_private, (long)seen, until, 0L, (long)bits);
+}
+
+// Wakes all who sleep at the word with one of `bits`.
+static inline void linux_futex_wake(void *word, uint32_t bits) {
+    const long wake_bitset = 10, is_private = 128;
+    syscall(SYS_futex, word, wake_bitset | is_private, (long)INT32_MAX, 0L, 0L, (long)bits);
 }

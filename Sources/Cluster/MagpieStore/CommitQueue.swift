@@ -17,12 +17,8 @@ final class CommitQueue: CommandWaiter {
         case stalled
     }
 
-    private struct State {
+    private struct Door {
         var submitted: UInt64 = 0
-        var applied: UInt64 = 0
-        var bytes: Int = 0
-        var sleepers: [(ticket: UInt64, latch: Latch)] = []
-        var failure: StoreError?
         var isClosed: Bool = false
     }
 
@@ -30,54 +26,47 @@ final class CommitQueue: CommandWaiter {
     static let bytesMax: Int = 8 << 20
     private static let commandsMax: UInt64 = 16_384
 
-    private let state: Mutex<State> = Mutex(State())
+    /// The only lock that a commit takes here. The apply lane never waits for it.
+    private let door: ThreadMonitor<Door> = ThreadMonitor(Door())
+    private let bytes: Atomic<Int> = Atomic(0)
+    /// False while recovery replays commands, which have no tickets.
+    private let hasTickets: Atomic<Bool> = Atomic(false)
+    private let hasFailed: Atomic<Bool> = Atomic(false)
+    private let firstFailure: Mutex<StoreError?> = Mutex(nil)
+    /// The tickets of the commands that are applied.
+    let applied: Turnstile = Turnstile()
     /// What is wrong with a table that compaction has had to set aside.
     let damage: Mutex<StoreError?> = Mutex(nil)
 
     /// Why nothing more will be applied.
-    var failure: StoreError? { state.withLock { $0.failure } }
-    var lastTicket: UInt64 { state.withLock { $0.submitted } }
+    var failure: StoreError? {
+        hasFailed.load(ordering: .acquiring) ? firstFailure.withLock { $0 } : nil
+    }
+
+    var lastTicket: UInt64 { door.change { $0.submitted } }
 
     /// Runs `submit` under the lock, so that tickets have the order of the log.
-    func admit(bytes: Int, by submit: () -> Bool) throws(StoreError) -> Admission {
-        try state.withLock { state throws(StoreError) in
-            if state.isClosed { throw .closed }
-            if let failure = state.failure { throw failure }
-            let count = state.submitted - state.applied
-            if count >= Self.commandsMax || state.bytes >= Self.bytesMax {
-                return .crowded(until: state.submitted - count / 2)
+    func admit(bytes size: Int, by submit: () -> Bool) throws(StoreError) -> Admission {
+        try door.change { door -> Result<Admission, StoreError> in
+            if door.isClosed { return .failure(.closed) }
+            if let failure { return .failure(failure) }
+            let count = door.submitted - applied.passed
+            if count >= Self.commandsMax || bytes.load(ordering: .relaxed) >= Self.bytesMax {
+                return .success(.crowded(until: door.submitted - count / 2))
             }
-            guard submit() else { return .stalled }
-            state.submitted += 1
-            state.bytes += bytes
-            return .submitted(ticket: state.submitted)
-        }
+            if door.submitted == 0 { hasTickets.store(true, ordering: .releasing) }
+            guard submit() else { return .success(.stalled) }
+            door.submitted += 1
+            bytes.add(size, ordering: .relaxed)
+            return .success(.submitted(ticket: door.submitted))
+        }.get()
     }
 
-    func isApplied(_ ticket: UInt64) -> Bool { state.withLock { $0.applied >= ticket } }
-
-    /// A latch that opens when a ticket is applied, or nil if it already is.
-    func latch(for ticket: UInt64) -> Latch? {
-        state.withLock { state in
-            if state.applied >= ticket { return nil }
-            if let last = state.sleepers.last, last.ticket == ticket { return last.latch }
-            let latch = Latch()
-            state.sleepers.append((ticket, latch))
-            return latch
-        }
-    }
-
-    func noteApplied(commands: Int, bytes: Int) {
-        let due = state.withLock { state -> [Latch] in
-            // Commands that recovery replays have no tickets. After a failure, one may be missing.
-            if state.submitted == 0 || state.failure != nil { return [] }
-            state.applied += UInt64(commands)
-            state.bytes -= bytes
-            let applied = state.applied
-            defer { state.sleepers.removeAll { $0.ticket <= applied } }
-            return state.sleepers.compactMap { $0.ticket <= applied ? $0.latch : nil }
-        }
-        for latch in due { latch.countDown() }
+    func noteApplied(commands: Int, bytes size: Int) {
+        // After a failure, a command may be missing.
+        guard hasTickets.load(ordering: .acquiring), failure == nil else { return }
+        bytes.subtract(size, ordering: .relaxed)
+        applied.pass(commands)
     }
 
     func fail(_ error: ServiceError) {
@@ -86,8 +75,11 @@ final class CommitQueue: CommandWaiter {
         stop(StoreError(.system, "a write was refused (\(error.detail)): open the store again"))
     }
 
-    func stop(_ error: StoreError) { state.withLock { $0.failure = $0.failure ?? error } }
+    func stop(_ error: StoreError) {
+        firstFailure.withLock { $0 = $0 ?? error }
+        hasFailed.store(true, ordering: .releasing)
+    }
 
     /// Admits no further commands.
-    func close() { state.withLock { $0.isClosed = true } }
+    func close() { door.change { $0.isClosed = true } }
 }

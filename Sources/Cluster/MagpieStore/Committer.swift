@@ -86,7 +86,7 @@ package final class Committer: Sendable {
         scheduler.help {
             if case .submitted(let number) = try? admit(command) { ticket = number }
         } until: {
-            ticket.map(queue.isApplied) ?? true
+            queue.applied.passed >= ticket ?? 0
         }
         if let ticket { return try wait(for: ticket) }
         try wait(for: submit(command))
@@ -106,7 +106,7 @@ package final class Committer: Sendable {
 
     /// Returns when the command with this ticket, and all before it, are durable and visible.
     package func wait(for ticket: UInt64) throws(StoreError) {
-        if let latch = queue.latch(for: ticket) { try wait(on: latch) }
+        try wait { queue.applied.wait(for: ticket, $0) }
     }
 
     /// Waits for all commands that have been submitted.
@@ -156,16 +156,16 @@ package final class Committer: Sendable {
             answer.fulfil($0)
             latch.countDown()
         }
-        try wait(on: latch)
+        try wait(until: latch.wait)
         return answer.wait()
     }
 
-    private func wait(on latch: Latch) throws(StoreError) {
+    private func wait(until isDone: (_ within: Duration) -> Bool) throws(StoreError) {
         do {
-            while !latch.wait(Self.checkInterval) { try checkLog() }
+            while !isDone(Self.checkInterval) { try checkLog() }
         } catch {
-            // The latch may have opened just before the store was closed.
-            if !latch.wait(.zero) { throw error }
+            // It may have happened just before the store was closed.
+            if !isDone(.zero) { throw error }
         }
     }
 

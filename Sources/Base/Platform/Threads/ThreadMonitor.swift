@@ -10,13 +10,16 @@ enum MonitorStep<Value> {
 
 /// State behind a lock that threads may wait on: a pthread mutex with a condition variable whose
 /// timed waits follow the monotonic clock, so that a jump of the wall clock delays nobody.
+///
+/// It is also the lock for state that many threads want at once. Swift's `Mutex` inherits
+/// priorities, so the kernel hands it to each sleeper in turn while the running threads spin.
 // The mutex protects `state`; every access goes through `run`, which holds it.
-final class ThreadMonitor<State>: @unchecked Sendable {
+package final class ThreadMonitor<State>: @unchecked Sendable {
     private let mutex: UnsafeMutablePointer<pthread_mutex_t>
     private let condition: UnsafeMutablePointer<pthread_cond_t>
     private var state: State
 
-    init(_ state: State) {
+    package init(_ state: State) {
         self.state = state
         mutex = .allocate(capacity: 1)
         condition = .allocate(capacity: 1)
@@ -58,7 +61,7 @@ final class ThreadMonitor<State>: @unchecked Sendable {
     }
 
     /// Changes the state without waiting.
-    func change<Value>(_ body: (inout State) -> Value) -> Value {
+    package func change<Value>(_ body: (inout State) -> Value) -> Value {
         run { .leave(body(&$0)) }
     }
 
