@@ -23,7 +23,6 @@ import threading
 import time
 import uuid
 from collections import defaultdict
-from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -224,40 +223,39 @@ class History:
         return len(self.messages) / (time.monotonic() - began)
 
 
-def median_ms(calls: Iterable[Callable[[], object]]) -> float:
-    times = []
-    for call in calls:
-        began = time.perf_counter()
-        call()
-        times.append(time.perf_counter() - began)
-    return round(statistics.median(times) * 1000, 3)
-
-
 def read(node: Node, history: History) -> dict[str, float]:
-    """Pages of any group, and searches for a word that the asker has written."""
-    draw = random.Random(74)
-    asked = []
-    for room, person, text in draw.sample(history.messages, 600):
-        words = [word for word in text.split() if word.isalpha() and len(word) > 3]
-        if words:
-            asked.append((draw.choice(history.copies)[str(room)], history.token(person), draw.choice(words)))
+    """Median milliseconds of pages of any group, and of searches for words that the asker has written."""
+    draw, times = random.Random(74), defaultdict(list)
+    said = defaultdict(list)
+    for room, person, text in history.messages:
+        if words := [word for word in text.split() if word.isalpha() and len(word) > 3]:
+            said[person].append((room, words))
 
-    def timed(path: Callable[[str, str], str]) -> float:
-        def call(group: str, token: str, word: str) -> Callable[[], object]:
-            return lambda: node.call("GET", path(group, word), token)
+    def get(name: str, person: int, path: str, **fields: str) -> None:
+        began = time.perf_counter()
+        status, _ = node.request("GET", f"{path}?{urlencode(fields)}", history.token(person))
+        times[name].append(time.perf_counter() - began)
+        if status != 200:
+            sys.exit(f"{name}: status {status}")
 
-        return median_ms(call(*one) for one in asked)
+    def word(person: int) -> str:
+        return str(draw.choice(draw.choice(said[person])[1])) + " "
 
-    def search(**fields: str) -> str:
-        return "/v1/search?" + urlencode(fields)
-
-    return {
-        "page ms": timed(lambda group, _: f"/v1/conversations/{group}/entries?limit=50"),
-        "search in a group ms": timed(lambda group, word: search(q=word + " ", conversation=group)),
-        "first search ms": timed(lambda _, word: search(q=word + " ")),
-        "search ms": timed(lambda _, word: search(q=word + " ")),
-        "search with languages ms": timed(lambda _, word: search(q=word + " ", languages="de,en")),
-    }
+    everybody = draw.choices(list(said), k=400)
+    writers = draw.choices(list(said), [len(own) for own in said.values()], k=400)
+    for person in writers:
+        get("empty request", person, "/readyz")
+        room, _ = draw.choice(said[person])
+        get("page", person, f"/v1/conversations/{draw.choice(history.copies)[str(room)]}/entries", limit="50")
+        room, words = draw.choice(said[person])
+        group = draw.choice(history.copies)[str(room)]
+        get("search in a group", person, "/v1/search", q=draw.choice(words) + " ", conversation=group)
+    for who, people in ("anybody", everybody), ("a busy writer", writers):
+        for person in people:
+            get(f"first search of {who}", person, "/v1/search", q=word(person))
+            get(f"next search of {who}", person, "/v1/search", q=word(person))
+            get(f"search of {who} with languages", person, "/v1/search", q=word(person), languages="de,en")
+    return {f"{name} ms": round(statistics.median(own) * 1000, 2) for name, own in times.items()}
 
 
 def erase(node: Node, history: History) -> dict[str, object]:
