@@ -60,33 +60,31 @@ struct SearchRun {
         let nowNs = clock.monotonicNanoseconds()
         deadlineNs = nowNs &+ SearchLimits.nsMax
         limit = question.count
-        let rights = try Self.rights(query, asker, queries, searcher.unlisted, nowNs)
+        let rights = try Self.rights(question, queries, searcher.unlisted, nowNs)
         view.isPartial = !rights.isComplete
-        view.isSealedNotSearched = try rights.conversations.contains {
+        view.isSealedNotSearched = try rights.sights.contains {
             try queries.isEncrypted($0, for: asker)
         }
         nowMs = question.nowMs
-        names = SearchNames(asker, queries, searcher.names, rights.conversations)
+        names = SearchNames(asker, queries, searcher.names, rights.sights)
         names.titles = question.terms?.titles ?? [:]
         meaning = Self.meaning(query, names, now: question.nowMs)
         titles = names.titles
         view.notUnderstood = meaning.notUnderstood
         var filter = Self.filter(query)
-        filter.spans = rights.conversations.flatMap { sight in
-            sight.stretches.ranges.map {
-                SearchSpan(conversation: SearchID(sight.conversation), seqs: $0)
-            }
+        filter.spans = rights.spans.map {
+            SearchSpan(conversation: SearchID($0.conversation), seqs: $0.seqs)
         }
         former = Dictionary(
-            uniqueKeysWithValues: rights.conversations.filter(\.hasLeft).map {
+            uniqueKeysWithValues: rights.sights.filter(\.hasLeft).map {
                 ($0.conversation, $0)
             })
         self.filter = filter
         var snapshots: [SearchSnapshot] = []
-        for shard in Set(
-            rights.conversations.map { searcher.founders.shard(of: $0.conversation.slot) }
-        )
-        .sorted() {
+        for shard in searcher.founders.dataShards
+        where rights.spans.contains(where: {
+            searcher.founders.shard(of: $0.conversation.slot) == shard
+        }) {
             guard let shardView = searcher.views[shard] else { continue }
             if !shardView.isWhole || shardView.isDated && !query.languages.isEmpty {
                 view.isIndexing = true
@@ -100,21 +98,25 @@ struct SearchRun {
     }
 
     private static func rights(
-        _ query: SearchQuery, _ asker: UserID, _ queries: Queries,
-        _ unlisted: UnlistedConversations.Look, _ nowNs: UInt64
-    ) throws -> (conversations: [Sight], isComplete: Bool) {
-        guard let conversation = query.conversation else {
+        _ question: SearchQuestion, _ queries: Queries, _ unlisted: UnlistedConversations.Look,
+        _ nowNs: UInt64
+    ) throws -> Reach {
+        let asker = question.asker
+        guard let conversation = question.query.conversation else {
             let others = try unlisted.all(queries, nowNs: nowNs)
-            let found = try queries.readableConversations(
-                by: asker, besides: others.conversations)
-            return (found.conversations, found.isComplete && others.isComplete)
+            var reach = try queries.reach(
+                of: asker, besides: others.conversations, needsTitles: question.namesConversations)
+            if !others.isComplete { reach.isComplete = false }
+            return reach
         }
+        var reach = Reach()
         if let readable = try queries.readable(conversation, by: asker) {
-            return ([readable], true)
+            reach.add(readable)
+        } else if try queries.changed(conversation, asker: asker) == nil {
+            // One in which nothing was said yet has nothing to find, but is there.
+            throw ServiceError(.notFound, "no such conversation")
         }
-        // One in which nothing was said yet has nothing to find.
-        if try queries.changed(conversation, asker: asker) != nil { return ([], true) }
-        throw ServiceError(.notFound, "no such conversation")
+        return reach
     }
 
     // MARK: What is asked

@@ -27,7 +27,7 @@ import Testing
         }
     }
 
-    @Test("A resume and a page read as many rows for 200 conversations as for 10")
+    @Test("A resume, a page and a search read as many rows for 200 conversations as for 10")
     func rowsRead() throws {
         #expect(try rowsRead(conversations: 200) == rowsRead(conversations: 10))
     }
@@ -47,6 +47,7 @@ import Testing
         let ask = ChatQueries(rows, lists: world.lists, shards: ShardMap(only: 3))
         #expect(try ask.changes(for: user, since: position).changed.count == 1)
         #expect(try ask.conversations(of: user, limit: 5).items[0].state.conversation == groups[0])
+        #expect(try ask.reach(of: user, besides: []).spans.map(\.conversation) == groups.sorted())
         return rows.count
     }
 }

@@ -69,6 +69,7 @@ extension ChatQueries {
         else { return }
         let times = ShownTimes(stamp, head)
         if item.standing == .unknown, member.left == nil {
+            item.note(Sight(item.conversation, head, member, formerTitle: nil))
             (item.standing, item.atMs) = (.estimated, times.shown(head.lastAtMs, of: head.seq))
         } else {
             item.atMs = try activeAtMs(item.conversation, head, member, times)

@@ -17,7 +17,23 @@ struct KeptList: Sendable {
         let conversation: ConversationID
         let row: ListRow
         var standing = Standing.unknown
+        /// If above 0, the user reads all entries from this one on, and none is encrypted.
+        private(set) var floor: UInt32 = 0
         var atMs: Milliseconds = 0
+
+        init(_ conversation: ConversationID, _ row: ListRow) {
+            (self.conversation, self.row) = (conversation, row)
+        }
+
+        /// Keeps what the user may read, if one number can say it.
+        mutating func note(_ sight: Sight) {
+            guard let first = sight.stretches.ranges.first, first.upperBound == sight.last,
+                !sight.hasLeft, !sight.isEncrypted
+            else { return floor = 0 }
+            floor = UInt32(exactly: first.lowerBound) ?? 0
+        }
+
+        mutating func forget() { (standing, floor) = (.unknown, 0) }
     }
 
     /// The conversations of one data shard, ascending, and the shard's stamp in the snapshot.
@@ -25,20 +41,27 @@ struct KeptList: Sendable {
         var stamp: StampRow
         var items: [Item] = []
 
+        func contains(_ conversation: ConversationID) -> Bool {
+            let place = items.partitionPoint { $0.conversation < conversation }
+            return place < items.count && items[place].conversation == conversation
+        }
+
         /// Goes over to another snapshot, and forgets the places that may differ there.
         mutating func move(to other: StampRow, _ difference: RecentTurns.Difference) {
             // A corrected clock changes times without taking a turn.
             let difference = other.falls == stamp.falls ? difference : .anything
             stamp = other
+            if case .nothing = difference { return }
             for index in items.indices
-            where items[index].standing != .unknown
+            where (items[index].standing != .unknown || items[index].floor > 0)
                 && difference.mayInclude(items[index].conversation)
             {
-                items[index].standing = .unknown
+                items[index].forget()
             }
         }
 
-        /// Takes over the places that another part of the same snapshot knows.
+        /// Takes over the places that another part of the same snapshot knows. Rights are read
+        /// anew, since the user has come or gone somewhere.
         mutating func adoptPlaces(of other: Part) {
             var known = other.items[...]
             for index in items.indices {
@@ -93,7 +116,7 @@ extension ChatQueries {
             parts: stamps.map { KeptList.Part(stamp: $0) }, remote: view.remote?.shards)
         let local = list.remote.map(Set(shards.dataShards).subtracting)
         try narrowed(to: local).scanList(of: user) { conversation, row in
-            let item = KeptList.Item(conversation: conversation, row: row)
+            let item = KeptList.Item(conversation, row)
             list.parts[shards.place(of: conversation.slot)].items.append(item)
             return true
         }

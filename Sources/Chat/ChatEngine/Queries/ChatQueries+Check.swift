@@ -28,6 +28,13 @@ extension ChatQueries {
         guard found == due else {
             return "\(user) resumes at \(position.turns) with \(found), not \(due)"
         }
+        func rights(_ queries: Self) throws -> String {
+            let reach = try queries.reach(of: user, besides: [])
+            return "\(reach.spans) \(reach.sights.filter { $0.hasLeft || $0.isEncrypted })"
+        }
+        if case let kept = try rights(self), try kept != rights(plain) {
+            return "\(user) may search \(kept)"
+        }
         for haveLeft in [false, true] {
             let page = try conversations(of: user, limit: 2, haveLeft: haveLeft)
             if try page != plain.conversations(of: user, limit: 2, haveLeft: haveLeft) {

@@ -26,29 +26,37 @@ extension ChatQueries {
         return member
     }
 
-    /// All conversations of which the asker may read something, ascending; not complete when they
-    /// are too many.
+    /// All that the asker may read. Where their ``KeptList`` knows it, no row is read.
     ///
-    /// - Parameter unlisted: conversations that the asker's list may not have yet.
-    package func readableConversations(
-        by asker: UserID, besides unlisted: [ConversationID]
-    ) throws -> (conversations: [Sight], isComplete: Bool) {
-        var listed: Set<ConversationID> = []
-        var found: [Sight] = []
-        func add(_ conversation: ConversationID) throws {
-            guard isInScope(conversation), listed.insert(conversation).inserted,
-                let readable = try readable(conversation, by: asker)
-            else { return }
-            found.append(readable)
+    /// - Parameters:
+    ///   - unlisted: conversations that the asker's list may not have yet.
+    ///   - needsTitles: every conversation is to have its sight.
+    package func reach(
+        of asker: UserID, besides unlisted: [ConversationID], needsTitles: Bool = false
+    ) throws -> Reach {
+        var list = try currentList(of: asker)
+        var reach = Reach(isComplete: list.count < Self.listMax)
+        reach.spans.reserveCapacity(list.count)
+        for place in list.parts.indices where scope?.contains(shards.dataShards[place]) ?? true {
+            for index in list.parts[place].items.indices {
+                let item = list.parts[place].items[index]
+                if item.floor > 0, !needsTitles {
+                    reach.spans.append((item.conversation, EntrySequence(item.floor)...(.max)))
+                } else if let sight = try readable(item.conversation, by: asker) {
+                    list.parts[place].items[index].note(sight)
+                    reach.add(sight)
+                }
+            }
         }
-        try scanList(of: asker) { conversation, _ in
-            try add(conversation)
-            return true
+        lists?.keep(list, of: asker)
+        for conversation in unlisted where isInScope(conversation) {
+            guard !list.parts[shards.place(of: conversation.slot)].contains(conversation),
+                let sight = try readable(conversation, by: asker)
+            else { continue }
+            reach.add(sight)
         }
-        let isComplete = listed.count < Self.listMax
-        for conversation in unlisted { try add(conversation) }
-        found.sort { $0.conversation < $1.conversation }
-        return (found, isComplete)
+        reach.spans.sort { $0.conversation < $1.conversation }
+        return reach
     }
 
     /// Whether lists are still to hear of a conversation.
