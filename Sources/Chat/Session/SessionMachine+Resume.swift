@@ -28,6 +28,8 @@ struct ResumeState {
     /// Listed by the node, not sent yet.
     var views: [ChangedView] = []
     var nextView = 0
+    /// A part of the list is still to be sent. An empty one may have to say that it is the last.
+    var hasPart = false
     /// The next part of the list begins after it.
     var last: ConversationID?
     var isLastList = false
@@ -97,7 +99,7 @@ extension SessionMachine {
         }
         state.isAsking = false
         state.views = changes.changed
-        state.nextView = 0
+        (state.nextView, state.hasPart) = (0, true)
         (state.last, state.isLastList) = (changes.last, changes.isComplete)
         state.position = state.position ?? changes.position
         resume = state
@@ -126,7 +128,7 @@ extension SessionMachine {
                 return
             }
             resume?.waitsForRoom = false
-            if state.nextView < state.views.count || !state.isReadySent {
+            if state.hasPart {
                 sendViews(upTo: position, identity)
             } else if !state.isLastList {
                 resume?.isAsking = true
@@ -175,8 +177,7 @@ extension SessionMachine {
                         changes: changes)), id: state.authID, bytes: bytes)
         }
         if state.nextView == state.views.count {
-            state.views = []
-            state.nextView = 0
+            (state.views, state.nextView, state.hasPart) = ([], 0, false)
         }
         resume = state
         for view in chunk { place(view) }

@@ -133,6 +133,14 @@ final class SessionResumeTests {
             ])
     }
 
+    @Test("A list whose last part is empty still says that it is complete")
+    func emptyLastPart() {
+        let first = Make.view(2, head: 3)
+        socket.list([first], upTo: 20, isComplete: false)
+        socket.list([], upTo: 41)
+        #expect(socket.takeFrames().last == .changed([], isComplete: true))
+    }
+
     @Test("A list with long last messages is split, and waits for the socket")
     func splitList() {
         let text = String(repeating: "x", count: 16_000)
