@@ -13,6 +13,7 @@ import contextlib
 import http.client
 import json
 import random
+import re
 import resource
 import selectors
 import socket
@@ -23,6 +24,7 @@ import threading
 import time
 import uuid
 from collections import defaultdict
+from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -116,21 +118,42 @@ class Senders:
 
     def __init__(self, node: Node, tokens: list[str]) -> None:
         self.selector = selectors.DefaultSelector()
-        self.sockets = [socket.create_connection(("127.0.0.1", node.port)) for _ in tokens]
+        self.sockets: list[socket.socket] = []
+        # All resume from now, as clients that are up to date. The last person has a short list.
+        first, ready = self.connect(node, {"token": tokens[-1]})
+        first.close()
+        resume = {name: re.findall(f'"{name}":"([^"]*)"', ready)[0] for name in ("epoch", "position")}
+        for token in tokens:
+            self.sockets.append(self.connect(node, {"token": token, "resume": resume})[0])
+            self.selector.register(self.sockets[-1], selectors.EVENT_READ, [b""])
+
+    @staticmethod
+    def connect(node: Node, auth: Mapping[str, object]) -> tuple[socket.socket, str]:
+        """A socket that is signed in, and what it has heard."""
+        one, heard = socket.create_connection(("127.0.0.1", node.port)), b""
         upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
-        request = f"GET /v1/ws HTTP/1.1\r\nHost: 127.0.0.1\r\n{upgrade}Sec-WebSocket-Key: {'A' * 22}==\r\n\r\n"
-        for one, token in zip(self.sockets, tokens, strict=True):
-            one.sendall(request.encode())
-            one.recv(4096)
-            one.sendall(frame({"auth": {"token": token}}))
-            while b'"ready"' not in (heard := one.recv(1 << 16)):
-                if not heard:
-                    sys.exit("a socket was closed before it was ready")
-            self.selector.register(one, selectors.EVENT_READ, [b""])
+        one.sendall(f"GET /v1/ws HTTP/1.1\r\nHost: 127.0.0.1\r\n{upgrade}Sec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode())
+        one.recv(4096)
+        one.sendall(frame({"auth": auth}))
+        while b'"complete":true' not in heard:
+            if not (more := one.recv(1 << 16)):
+                sys.exit("a socket was closed before it was ready")
+            heard += more
+        return one, heard.decode(errors="replace")
 
     def send(self, frames: dict[int, list[bytes]]) -> None:
         """Returns when all are stored. After a refusal it repeats them, which doubles nothing."""
-        left, is_refused = sum(map(len, frames.values())), False
+        if self.ask(frames, b'"sent":{') > 0:
+            time.sleep(0.5)
+            self.send(frames)
+
+    def ping(self) -> None:
+        """Returns when each socket has caught up with its list."""
+        self.ask({person: [frame({"ping": {}})] for person in range(len(self.sockets))}, b'"pong":{')
+
+    def ask(self, frames: dict[int, list[bytes]], answer: bytes) -> int:
+        """Waits for an answer to each frame, and counts the refusals among them."""
+        left, refusals = sum(map(len, frames.values())), 0
         for person, own in frames.items():
             self.sockets[person].sendall(b"".join(own))
         while left > 0:
@@ -141,15 +164,9 @@ class Senders:
                 # A word may be cut between two reads. Quotes in texts are escaped.
                 heard, key.data[0] = key.data[0] + heard, (key.data[0] + heard)[-7:]
                 errors = heard.count(b'"error":')
-                left -= heard.count(b'"sent":{') + errors
-                is_refused |= errors > 0
-        if is_refused:
-            time.sleep(0.5)
-            self.send(frames)
-
-    def keep_alive(self) -> None:
-        for one in self.sockets:
-            one.sendall(frame({"ping": {}}))
+                left -= heard.count(answer) + errors
+                refusals += errors
+        return refusals
 
     def close(self) -> None:
         for one in self.sockets:
@@ -214,17 +231,19 @@ class History:
                 chunks.append(defaultdict(list))
             message = {"conversation": groups[str(room)], "cid": str(uuid.uuid4()), "text": text}
             chunks[-1][person].append(frame({"send": message}))
+        senders.ping()
         began = time.monotonic()
-        for number, chunk in enumerate(chunks):
-            if number % 32 == 0:
-                senders.keep_alive()
+        for chunk in chunks:
             senders.send(chunk)
             self.peak_kilobytes = max(self.peak_kilobytes, node.figure("status", "RssAnon"))
         return len(self.messages) / (time.monotonic() - began)
 
 
 def read(node: Node, history: History) -> dict[str, float]:
-    """Median milliseconds of pages of any group, and of searches for words that the asker has written."""
+    """Median milliseconds of pages of any group, and of searches for words that the asker has written.
+
+    Each copy has such a word. So with a limit of 4, answers are equally long from four copies on.
+    """
     draw, times = random.Random(74), defaultdict(list)
     said = defaultdict(list)
     for room, person, text in history.messages:
@@ -252,9 +271,10 @@ def read(node: Node, history: History) -> dict[str, float]:
         get("search in a group", person, "/v1/search", q=draw.choice(words) + " ", conversation=group)
     for who, people in ("anybody", everybody), ("a busy writer", writers):
         for person in people:
-            get(f"first search of {who}", person, "/v1/search", q=word(person))
-            get(f"next search of {who}", person, "/v1/search", q=word(person))
-            get(f"search of {who} with languages", person, "/v1/search", q=word(person), languages="de,en")
+            get(f"first search of {who}", person, "/v1/search", q=word(person), limit="4")
+            get(f"next search of {who}", person, "/v1/search", q=word(person), limit="4")
+            get(f"20 hits for {who}", person, "/v1/search", q=word(person), limit="20")
+            get(f"20 hits with languages for {who}", person, "/v1/search", q=word(person), limit="20", languages="de,en")
     return {f"{name} ms": round(statistics.median(own) * 1000, 2) for name, own in times.items()}
 
 
