@@ -73,6 +73,10 @@ package struct NodeConfiguration: Sendable {
     /// A memtable takes 4 GiB at most, and more than twice this before writes wait.
     package var memtableBytes: Int { min(memoryBudget / 8, 512 << 20) }
 
+    /// Half of the budget, less the 64 MiB that merges, indexing and the allocator need beside
+    /// memtables and caches. It is never less than a quarter.
+    package var blockCacheBytes: Int { max(memoryBudget / 4, memoryBudget / 2 - (64 << 20)) }
+
     package var diskPolicy: DiskPolicy {
         DiskPolicy(
             memtableBytes: memtableBytes,

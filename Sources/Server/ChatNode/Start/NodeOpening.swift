@@ -199,7 +199,7 @@ struct NodeOpening {
         var options = check.options
         options.tree.sizeForNode(memtableBytes: configuration.memtableBytes)
         options.tree.scrubBytesPerSecond = configuration.scrubBytesPerSecond
-        options.tree.blockCacheBytes = configuration.memoryBudget / 2
+        options.tree.blockCacheBytes = configuration.blockCacheBytes
         options.tree.historyClock = seams.clock
         options.tree.tablesMax = files.tables
         options.logBytesMax = min(
