@@ -13,6 +13,8 @@ struct RecoveredTree {
 }
 
 extension Tree {
+    private static let prefetchedPartitionsMax: Int = 512
+
     /// Reads and resumes the tree in `directory`, or makes one, for an owner that has no log to
     /// compare it with. Blocks on the disk.
     package static func open(
@@ -79,6 +81,7 @@ extension Tree {
     /// The manifest is written anew and synced, since what was read may have been page cache. Then
     /// the files that it does not list are removed.
     package func resume() throws(TreeError) {
+        prefetchIndexes()
         try asTreeError(disk: { () throws(DiskError) in
             try store.fileSystem.makeDirectory(store.directory)
             try store.fileSystem.syncDirectory(FilePath.parent(of: store.directory))
@@ -99,6 +102,18 @@ extension Tree {
         state.withLock { $0.quarantined.formUnion(damaged.map(\.fileID)) }
         for (fileID, error) in damaged { noteCorruption(fileID, error) }
         wakeCompaction()
+    }
+
+    /// While the start waits for its syncs, the disk fetches what the first reads will need. The
+    /// smallest tables come first, since most reads ask those of the upper levels.
+    private func prefetchIndexes() {
+        compactionLane.submit { [weak self] in
+            var left = Self.prefetchedPartitionsMax
+            for table in (self?.tables ?? []).sorted(by: { $0.metadata.bytes < $1.metadata.bytes })
+            {
+                left -= table.reader.prefetchIndexes(limit: left)
+            }
+        }
     }
 
     private static func recover(_ store: TableStore, before lostTables: Set<UInt64>)

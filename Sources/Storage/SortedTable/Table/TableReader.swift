@@ -177,6 +177,20 @@ package final class TableReader: Sendable {
         return block
     }
 
+    /// Asks the disk for the filters and indexes of the first `limit` partitions, and returns for
+    /// how many it has.
+    package func prefetchIndexes(limit: Int) -> Int {
+        let count = min(limit, root.rowCount)
+        for partition in 0..<count {
+            // The filters of a partition stand before its index.
+            let (index, filter) = (root.handle(partition), root.handle(partition, part: 1))
+            let start = filter.bytes > 0 ? min(filter.offset, index.offset) : index.offset
+            let bytes = min(index.offset - start, 1 << 20) + min(index.totalBytes, 1 << 20)
+            loader.file.prefetch(Int(bytes), at: start)
+        }
+        return count
+    }
+
     /// A new iterator over all rows, which stands nowhere until it is moved. For one thread at a
     /// time.
     package func makeIterator() -> TableIterator {
