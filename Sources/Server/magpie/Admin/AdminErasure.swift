@@ -41,12 +41,12 @@ extension Admin.Erasure {
                 let body = try await node.ask(.searchFiles(text: text), seconds: 86_400)
                 let result = try ErasureFindings(body: body)
                 let searched = "\(counted(result.files, "file")), \(sized(result.bytes.value))"
-                let verdict = result.found.isEmpty ? "not found" : "FOUND"
+                let verdict = result.found.isEmpty ? "not found in" : "FOUND in some of"
                 let reports = (result.reports ?? []).map {
                     "  an open report holds it; see: magpie admin report close \($0)"
                 }
                 let lines =
-                    ["node \(number): \(verdict) in \(searched)"] + reports
+                    ["node \(number): \(verdict) \(searched)"] + reports
                     + result.found.map { "  \($0)" }
                     + result.failures.map { "  not searched: \($0)" }
                     + (result.backups ?? []).map { "  backups may still hold it: \($0)" }
@@ -60,10 +60,11 @@ extension Admin.Erasure {
 
     struct Purge: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Have every node rewrite its files now, instead of within hours.",
+            abstract: "Have erased content leave every disk now, instead of within hours.",
             discussion: """
-                Nodes go on in the background, which costs them about a reading and writing of all \
-                messages. Files of erased messages leave 20 to 40 minutes after the erasure at best.
+                Each node goes on in the background, and rewrites the tables and the parts of its \
+                search index that hold erased messages. 'magpie admin erasure verify' shows when \
+                it is done. Uploads still take up to 90 minutes after the erasure.
 
                 Example:
                   magpie admin erasure purge
