@@ -73,13 +73,24 @@ struct Suggester {
         }
         guard unknown.count <= Self.replacedMax else { return Suggestion() }
         if unknown.isEmpty, !dropped.isEmpty, let found = try attempt(dropped) { return found }
-        for changes in try tries(unknown: unknown, telling: telling).prefix(Self.triesMax) {
+        let tries = try joins() + tries(unknown: unknown, telling: telling)
+        for changes in tries.prefix(Self.triesMax) {
             if let found = try attempt(changes) { return found }
             if !dropped.isEmpty, let found = try attempt(changes.merging(dropped) { $1 }) {
                 return found
             }
         }
         return Suggestion()
+    }
+
+    /// Joins two words where a message has them as one.
+    private mutating func joins() throws -> [Changes] {
+        try words.indices.dropLast().compactMap { number in
+            guard let term = SimilarWords(typed: word(number) + word(number + 1))?.word else {
+                return nil
+            }
+            return try text(of: [term]).map { [number: $0, number + 1: ""] }
+        }
     }
 
     /// Replaces all unknown words. Without any, one of the others may be a typo of another word.
@@ -117,7 +128,9 @@ struct Suggester {
 
     private mutating func attempt(_ changes: Changes) throws -> Suggestion? {
         var changed = characters
-        for (number, text) in changes.sorted(by: { $0.key > $1.key }) {
+        for (number, wanted) in changes.sorted(by: { $0.key > $1.key }) {
+            // Two parts of one word have the same replacement.
+            let text = changes.contains { $0 < number && $1 == wanted } ? "" : wanted
             var range = words[number]
             if text.isEmpty, changed.dropFirst(range.upperBound).first?.isWhitespace == true {
                 range = range.lowerBound..<range.upperBound + 1

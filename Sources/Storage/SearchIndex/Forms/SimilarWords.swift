@@ -11,7 +11,8 @@ package struct SimilarWords: Sendable {
     private static let keptMax: Int = 256
     private static let partsMax: Int = 4
 
-    private let word: [UInt8]
+    /// The term of what was typed.
+    package let word: [UInt8]
     private let letters: [UInt32]
     private var documents: [Relation: [[UInt8]: Int]] = [:]
 

@@ -34,12 +34,12 @@ struct SuggestionTests {
         return try node.search(query, for: bob)
     }
 
-    @Test("Typos are mended, words lengthened or parted, and fillers dropped")
+    @Test("Typos are mended, words lengthened, parted or joined, and fillers dropped")
     mutating func kinds() throws {
         let group = try node.group(of: [bob.user], by: ann)
         for text in [
             "The invoices are overdue", "Die Stromrechnung von Müller", "thank you all",
-            "from Paris", "a form",
+            "from Paris", "a form", "football", "a foot", "a ball",
         ] {
             try say(text, in: group)
         }
@@ -48,7 +48,8 @@ struct SuggestionTests {
             ("rechnung", "Stromrechnung"), ("thankyou", "thank you"), ("form Paris", "from Paris"),
             ("where is my invoice", "invoice"), ("what about the invocies", "invoices"),
             ("from:ann ovredue -paid", "from:ann overdue -paid"), ("zebra", nil),
-            ("\"overdeu\"", nil),
+            ("\"overdeu\"", nil), ("over due", "overdue"), ("Rechnung Strom ", "Stromrechnung"),
+            ("foot ball", "football"),
         ] {
             let found = try search(typed)
             #expect(found.hits.isEmpty && found.suggestion == suggested, "\(typed)")
