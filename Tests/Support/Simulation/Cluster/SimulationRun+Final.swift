@@ -67,7 +67,8 @@ extension SimulationRun {
             settle(
                 ms: world.moves == nil ? 60_000 : 300_000,
                 until: {
-                    world.splitter.isAtRest && world.moves?.isAtRest != false && world.isLevel
+                    // The later checks read rows, which may wake a tree's compaction lane.
+                    world.isLevel && world.splitter.isAtRest && world.moves?.isAtRest != false
                         && world.holdings?.problem == nil
                 })
         else {
