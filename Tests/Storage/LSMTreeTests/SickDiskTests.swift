@@ -66,6 +66,16 @@ import Testing
         #expect(try row(2, stage) == [1])
     }
 
+    @Test("a table opens although a data block near its end is unreadable")
+    func badSectorNearTheEnd() throws {
+        stage.files.makeUnreadable(newer, 0..<1)
+        let again = try reopen()
+        defer { again.tree.close() }
+        #expect(again.damages.all.isEmpty)
+        #expect(throws: TreeError.self) { try row(2, again) }
+        #expect(again.tree.hasCorruption)
+    }
+
     @Test(
         "a table that does not open hides the older rows under it", arguments: FileMishap.allCases)
     func lostTable(mishap: FileMishap) throws {

@@ -15,7 +15,19 @@ struct FileTail: ~Copyable {
     static func read(_ file: any File) throws(TableError) -> FileTail {
         let size: UInt64
         do { size = try file.size() } catch { throw .disk(error) }
-        let start = size - min(size, bytesMax)
+        do {
+            return try read(file, of: size, last: bytesMax)
+        } catch {
+            // A bad sector among the last data blocks must not cost the whole table.
+            guard case .corrupt = error else { throw error }
+            return try read(file, of: size, last: UInt64(TableFormat.footerBytes))
+        }
+    }
+
+    private static func read(_ file: any File, of size: UInt64, last bytes: UInt64)
+        throws(TableError) -> FileTail
+    {
+        let start = size - min(size, bytes)
         let tail = FileTail(
             memory: .allocate(byteCount: Int(size - start), alignment: 16), start: start,
             fileBytes: size)
