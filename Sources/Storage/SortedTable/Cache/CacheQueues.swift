@@ -8,6 +8,8 @@ struct CacheQueues {
     static let lookupsMax: UInt8 = 3
     /// Turns of segments, for one block that comes in, in which blocks move on.
     private static let turnsMax = 64
+    /// Emptied segments that wait to be filled again, since new pages cost a fault each.
+    private static let sparesMax: Int = 4
 
     private struct Queue {
         /// Oldest first; the last one is being filled.
@@ -45,7 +47,7 @@ struct CacheQueues {
     private var limbo: [Limbo] = []
     /// A table that was outgrown and may still be in sight.
     private var outgrown: CacheIndex?
-    private var spare: CacheSegment?
+    private var spares: [CacheSegment] = []
     /// High half: some bits of the hash; low half: `ghostClock` when it was dropped.
     private var ghosts: [UInt64]
     private var ghostClock: UInt32 = 0
@@ -61,14 +63,13 @@ struct CacheQueues {
 
     /// Frees everything; nobody reads any more.
     mutating func deallocate() {
-        for segment in small.segments + main.segments { segment.deallocate() }
+        for segment in small.segments + main.segments + spares { segment.deallocate() }
         for item in limbo {
             switch item {
             case .segment(let segment): segment.deallocate()
             case .index(let old, _): old.deallocate()
             }
         }
-        spare?.deallocate()
         index.deallocate()
     }
 
@@ -153,7 +154,7 @@ struct CacheQueues {
 
     private mutating func takeSegment(_ bytes: Int) -> CacheSegment {
         if bytes > segmentBytes { return CacheSegment(capacity: bytes) }
-        return spare.take() ?? CacheSegment(capacity: segmentBytes)
+        return spares.popLast() ?? CacheSegment(capacity: segmentBytes)
     }
 
     private mutating func keepOutside(
@@ -184,9 +185,11 @@ struct CacheQueues {
                 let isPinned = segment.pins.pointee.load(ordering: .acquiring) > 0
                 if isPinned || segment.header.pointee.epoch >= oldest {
                     left.append(item)
-                } else if spare == nil, segment.header.pointee.capacity == segmentBytes {
+                } else if spares.count < Self.sparesMax,
+                    segment.header.pointee.capacity == segmentBytes
+                {
                     segment.reset()
-                    spare = segment
+                    spares.append(segment)
                 } else {
                     segment.deallocate()
                 }

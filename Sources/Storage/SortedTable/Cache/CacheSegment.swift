@@ -1,3 +1,4 @@
+import Platform
 import Synchronization
 
 /// A piece of the cache's memory: blocks one behind the other, filled once, freed as a whole.
@@ -7,6 +8,9 @@ import Synchronization
 /// Everything but ``pins`` belongs to whoever holds the shard's lock.
 struct CacheSegment: Equatable {
     static let headerBytes = 64
+    /// Segments of this size come from the kernel. The allocator would keep a freed one for the
+    /// thread that took it, so that each thread that reads could come to hold a whole cache.
+    private static let mappedBytesMin: Int = 64 << 10
 
     struct Header {
         /// Bytes of memory, header included.
@@ -23,7 +27,10 @@ struct CacheSegment: Equatable {
 
     /// Takes memory for `capacity` bytes.
     init(capacity: Int) {
-        memory = .allocate(byteCount: capacity, alignment: TableBlock.alignment)
+        memory =
+            capacity < Self.mappedBytesMin
+            ? .allocate(byteCount: capacity, alignment: TableBlock.alignment)
+            : PageMemory.allocate(capacity)
         memory.initializeMemory(as: UInt8.self, repeating: 0, count: Self.headerBytes)
         header.initialize(to: Header(capacity: capacity))
     }
@@ -35,7 +42,11 @@ struct CacheSegment: Equatable {
         self.memory = memory
     }
 
-    func deallocate() { memory.deallocate() }
+    func deallocate() {
+        let capacity = header.pointee.capacity
+        if capacity < Self.mappedBytesMin { return memory.deallocate() }
+        PageMemory.free(memory, capacity)
+    }
 
     var header: UnsafeMutablePointer<Header> { memory.assumingMemoryBound(to: Header.self) }
     var address: UInt { UInt(bitPattern: memory) }
