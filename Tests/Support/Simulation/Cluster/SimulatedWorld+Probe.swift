@@ -227,7 +227,7 @@ extension SimulatedWorld {
             var seen: [LogIndex: (node: UInt16, digests: [UInt64])] = [:]
             for member in members {
                 // While a snapshot is being installed, the position is ahead of the rows.
-                guard let store = member.node?.store, store.tree.isQuiet,
+                guard let store = member.node?.store, store.tree.isFlushed,
                     let position = store.position(of: shard), position.index > 0,
                     let digests = digests(
                         store.tree.snapshot(), store.owners.map.ranges(of: shard), horizon)

@@ -22,7 +22,7 @@ struct ModelRows: RowView {
             func index(_ store: ShardStore) -> UInt64 { store.position(of: shard)?.index ?? 0 }
             let splits = map.finishedSplits(of: shard)
             let holders = members.compactMap(\.node?.store).filter {
-                index($0) > 0 && $0.tree.isQuiet && !$0.owners.vacant.contains(shard)
+                index($0) > 0 && $0.tree.isFlushed && !$0.owners.vacant.contains(shard)
                     && $0.owners.map.finishedSplits(of: shard) == splits
             }
             guard let holder = holders.max(by: { index($0) < index($1) }) else { continue }
@@ -66,6 +66,12 @@ struct ModelRows: RowView {
         take(own, upTo: upper)
         return pieces
     }
+}
+
+extension Tree {
+    /// Whether no flush or install is under way. Unlike ``isQuiet``, it stays true when a checker's
+    /// own reads wake the compaction lane.
+    var isFlushed: Bool { statistics.frozenMemtables == 0 }
 }
 
 extension SimulatedMember {
