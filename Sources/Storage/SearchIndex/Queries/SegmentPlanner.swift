@@ -73,8 +73,7 @@ struct SegmentPlanner {
         _ expression: SearchExpression, _ filter: SearchFilter
     ) throws(SearchError) -> SegmentMatcher {
         var matcher = SegmentMatcher(part)
-        matcher.filter.narrow(filter)
-        try require(expression, in: &matcher, depth: 0)
+        try require(expression, within: filter, in: &matcher, depth: 0)
         finish(&matcher)
         return matcher
     }
@@ -101,7 +100,8 @@ struct SegmentPlanner {
     /// Adds what a document must be like. Filters come behind the words that must be there, unions
     /// last: how they are best looked up depends on how rare all else is.
     private mutating func require(
-        _ expression: SearchExpression, in matcher: inout SegmentMatcher, depth: Int
+        _ expression: SearchExpression, within filter: SearchFilter? = nil,
+        in matcher: inout SegmentMatcher, depth: Int
     ) throws(SearchError) {
         var late = Late()
         try require(expression, in: &matcher, &late, depth: depth)
@@ -111,6 +111,8 @@ struct SegmentPlanner {
             if found.isEmpty { matcher.isEmpty = true }
         }
         if matcher.isEmpty { return }
+        // Rights may name thousands of conversations, so a segment without the words skips them.
+        if let filter { matcher.filter.narrow(filter) }
         let rarest = late.unions.reduce(matcher.leadCount) { min($0, Self.documents($1)) }
         try lead(&matcher, rarest: rarest, cost: depth == 0 ? ledCost ?? 1 : 1)
         if ledCost != nil, depth == 0, !matcher.isLedByFilter { return }
