@@ -52,6 +52,11 @@ extension Tree {
         state.withLock { $0.view }.keyspaces.flatMap { $0.levels.joined() }
     }
 
+    /// Whether a table is part of the tree now. One that is still being written is not.
+    package func hasTable(_ fileID: UInt64) -> Bool {
+        tables.contains { $0.metadata.fileID == fileID }
+    }
+
     /// The tables in quarantine, each with the first corruption that was found in it.
     package var damagedTables: [(fileID: UInt64, error: TableError)] {
         tables.compactMap { table in table.health.corruption.map { (table.metadata.fileID, $0) } }

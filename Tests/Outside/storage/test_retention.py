@@ -170,6 +170,13 @@ def holders(node: Node, canary: str) -> dict[int, list[str]]:
     return found
 
 
+def test_a_table_that_is_being_written_is_not_called_corrupt(start_nodes: StartNodes) -> None:
+    [node] = start_nodes(1).all
+    (node.data / "tree/00000000ffffffff.sst").write_bytes(b"the first block, and no footer" * 9)
+    assert holders(node, "no such words") == {}
+    assert holders(node, "the first block") == {node.number: ["tree/00000000ffffffff.sst"]}
+
+
 def test_erased_canaries_leave_nodes_backups_and_restores(
     start_nodes: StartNodes, own_folder: Path
 ) -> None:

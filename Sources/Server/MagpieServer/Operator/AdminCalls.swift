@@ -2,6 +2,7 @@ import ChatMedia
 import ChatModel
 import ClusterControl
 import Gateway
+import LSMTree
 import NodeCore
 import NodeFeatures
 import Platform
@@ -124,9 +125,10 @@ struct AdminCalls: Sendable {
         // The files are searched whole, also while no majority answers for the reports.
         let reports = (try? await reports(holding: text)) ?? []
         return try await Blocking.run {
-            ErasureFindings(
-                ErasureSearch(for: text, in: directory, files: LinuxFileSystem()), backups: backups,
-                reports: reports)
+            let search = ErasureSearch(
+                for: text, in: directory, files: LinuxFileSystem(),
+                isInstalled: store.tree.hasTable)
+            return ErasureFindings(search, backups: backups, reports: reports)
         }
     }
 

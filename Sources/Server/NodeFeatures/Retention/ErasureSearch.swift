@@ -23,9 +23,16 @@ package struct ErasureSearch {
     private let text: [UInt8]
     private let directory: String
     private let files: any FileSystem
+    private let isInstalled: (UInt64) -> Bool
 
     /// Searches all but the folder `backups`, whose objects are compressed or encrypted. Blocks.
-    package init(for text: String, in directory: String, files: any FileSystem) {
+    ///
+    /// - Parameter isInstalled: whether the tree has the table with this id.
+    package init(
+        for text: String, in directory: String, files: any FileSystem,
+        isInstalled: @escaping (UInt64) -> Bool
+    ) {
+        self.isInstalled = isInstalled
         (self.text, self.directory, self.files) = (Array(text.utf8), directory, files)
         search(folder: "")
     }
@@ -42,10 +49,14 @@ package struct ErasureSearch {
                     search(folder: path + "/")
                     continue
                 }
+                let mayBeUnfinished = TableName.fileID(name).map { !isInstalled($0) } ?? false
                 do {
                     if try holdsText(directory + "/" + path, name) { found.append(path) }
                 } catch {
-                    if (try? files.exists(directory + "/" + path)) != false {
+                    if mayBeUnfinished {
+                        // Until it is finished, its rows are in the log or in other tables.
+                        seen.remove(name)
+                    } else if (try? files.exists(directory + "/" + path)) != false {
                         failures.append("\(path): \(error)")
                     }
                 }
