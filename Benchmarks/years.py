@@ -80,6 +80,8 @@ class Node:
         return json.loads(answer[1] or "null")
 
     def admin(self, *words: str) -> subprocess.CompletedProcess[str]:
+        # This may take longer than the server keeps an idle connection.
+        vars(self.local).pop("connection", None)
         command = [*self.admin_command, *words, "--data", str(self.data)]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
@@ -288,6 +290,8 @@ def erase(node: Node, history: History) -> dict[str, object]:
             lines[min(members)].append(frame({"send": line}))
         senders.send(lines)
     senders.close()
+    # Merges that those lines make due are not the purge's.
+    node.admin("flush").check_returncode()
     node.settle()
     before = {name: node.files(pattern) for name, pattern in STORED.items()}
     was_found = node.admin("erasure", "verify", SECRET).returncode != 0
