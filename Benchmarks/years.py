@@ -297,13 +297,17 @@ def erase(node: Node, history: History) -> dict[str, object]:
     was_found = node.admin("erasure", "verify", SECRET).returncode != 0
     node.call("DELETE", history.people[0]["secret"], history.token(0))
     node.admin("erasure", "purge").check_returncode()
-    node.settle()
+    # A purge may read for a long time before it writes.
+    for _ in range(20):
+        node.settle()
+        if (verdict := node.admin("erasure", "verify", SECRET)).returncode == 0:
+            break
     figures: dict[str, object] = {"found before": was_found}
     for name, sizes in before.items():
         gone = [size for path, size in sizes.items() if not path.exists()]
         figures[f"{name} rewritten"] = f"{len(gone)} of {len(sizes)}"
         figures[f"MB of {name} rewritten"] = f"{sum(gone) / 1e6:.1f} of {sum(sizes.values()) / 1e6:.1f}"
-    return figures | {"verify": node.admin("erasure", "verify", SECRET).stdout.splitlines()}
+    return figures | {"verify": verdict.stdout.splitlines()}
 
 
 def upload(node: Node, history: History, count: int) -> None:
