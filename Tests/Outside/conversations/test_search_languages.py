@@ -91,6 +91,4 @@ def test_forms_that_snowball_joins_are_found(site: Site, language: str) -> None:
         missed += [(typed, form) for form in forms if form not in found]
     total = sum(map(len, wanted))
     print(f"{name}: {len(wanted)} words, {total - len(missed)} of {total} forms")
-    # Decision 0065 tells why Yiddish loses more.
-    allowed = total // (10 if code == "yi" else 20)
-    assert len(missed) <= (0 if is_whole else allowed), missed[:20]
+    assert len(missed) <= (0 if is_whole else total // 20), missed[:20]

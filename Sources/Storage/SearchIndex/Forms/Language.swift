@@ -60,6 +60,8 @@ struct Language: Sendable {
     func core(of stem: [UInt8]) -> [UInt8]? {
         let count = Self.letterStarts(stem).count
         guard count > 1, frontScript?.contains(stem[0]) == true else { return nil }
+        // Yiddish also cuts from the middle of a verb, so only a single letter is sure to remain.
+        if code == "yi" { return Self.letters(stem, 1..<2) }
         return Self.letters(stem, 1..<max(min(3, count), count - slack))
     }
 
