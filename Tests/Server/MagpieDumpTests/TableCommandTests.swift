@@ -61,7 +61,7 @@ struct TableCommandTests {
         data.disk.inject(DiskFault([.read], .inputOutput, on: Places.name(table), .always))
         let (lines, problems) = try data.checkDatabase()
         #expect(problems >= 1, "\(lines)")
-        #expect(lines.contains { $0.hasPrefix("corrupt: \(table) at offset ") }, "\(lines)")
+        #expect(lines.contains { $0.hasPrefix("corrupt: \(table) at offset 0") }, "\(lines)")
         #expect(lines.contains { $0 == "ok: \(data.files(".sst")[1])" })
     }
 

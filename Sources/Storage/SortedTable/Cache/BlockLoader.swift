@@ -20,7 +20,12 @@ struct FileTail: ~Copyable {
         } catch {
             // A bad sector among the last data blocks must not cost the whole table.
             guard case .corrupt = error else { throw error }
-            return try read(file, of: size, last: UInt64(TableFormat.footerBytes))
+            let first = error
+            do {
+                return try read(file, of: size, last: UInt64(TableFormat.footerBytes))
+            } catch {
+                throw first
+            }
         }
     }
 
