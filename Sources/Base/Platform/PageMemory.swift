@@ -13,7 +13,17 @@ package enum PageMemory {
         return memory
     }
 
-    /// Gives back all that ``allocate(_:)`` gave for `bytes`. Where the kernel cannot, because a
+    /// Reserves addresses whose memory comes in huge pages where the kernel has them, and only once
+    /// it is touched. Nil if the process may not have so many addresses.
+    package static func reserveHuge(_ bytes: Int) -> UnsafeMutableRawPointer? {
+        let memory = mmap(
+            nil, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)
+        guard let memory, memory != MAP_FAILED else { return nil }
+        madvise(memory, bytes, MADV_HUGEPAGE)
+        return memory
+    }
+
+    /// Gives back all that was taken or reserved for `bytes`. Where the kernel cannot, because a
     /// process may have so many mappings, at least the memory behind them.
     package static func free(_ memory: UnsafeMutableRawPointer, _ bytes: Int) {
         if munmap(memory, bytes) == 0 { return }

@@ -62,9 +62,12 @@ package final class BlockCache: Sendable {
         shardShift = UInt64(64 - bits)
         shardCount = 1 << bits
         shards = .allocate(capacity: shardCount)
+        let stock = SegmentStock(
+            budgetBytes: budgetBytes,
+            segmentBytes: min(256 << 10, max(4 << 10, (budgetBytes >> bits) / 64 & ~4095)))
         for number in 0..<shardCount {
             (shards + number).initialize(
-                to: CacheShard(budgetBytes: budgetBytes >> bits, gate: gate))
+                to: CacheShard(budgetBytes: budgetBytes >> bits, gate: gate, stock: stock))
         }
     }
 

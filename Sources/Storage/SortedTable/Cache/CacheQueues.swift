@@ -8,8 +8,6 @@ struct CacheQueues {
     static let lookupsMax: UInt8 = 3
     /// Turns of segments, for one block that comes in, in which blocks move on.
     private static let turnsMax = 64
-    /// Emptied segments that wait to be filled again, since new pages cost a fault each.
-    private static let sparesMax: Int = 4
 
     private struct Queue {
         /// Oldest first; the last one is being filled.
@@ -41,21 +39,20 @@ struct CacheQueues {
     private(set) var count = 0
     private(set) var index: CacheIndex
     private let gate: EpochGate
-    private let segmentBytes: Int
+    private let stock: SegmentStock
     private var small = Queue()
     private var main = Queue()
     private var limbo: [Limbo] = []
     /// A table that was outgrown and may still be in sight.
     private var outgrown: CacheIndex?
-    private var spares: [CacheSegment] = []
     /// High half: some bits of the hash; low half: `ghostClock` when it was dropped.
     private var ghosts: [UInt64]
     private var ghostClock: UInt32 = 0
 
-    init(budgetBytes: Int, index: CacheIndex, gate: EpochGate) {
+    init(budgetBytes: Int, index: CacheIndex, gate: EpochGate, stock: SegmentStock) {
         self.index = index
         self.gate = gate
-        segmentBytes = min(256 << 10, max(4 << 10, budgetBytes / 64 & ~4095))
+        self.stock = stock
         var capacity = 64
         while capacity < budgetBytes / 4096 && capacity < 1 << 16 { capacity *= 2 }
         ghosts = [UInt64](repeating: 0, count: capacity)
@@ -63,15 +60,17 @@ struct CacheQueues {
 
     /// Frees everything; nobody reads any more.
     mutating func deallocate() {
-        for segment in small.segments + main.segments + spares { segment.deallocate() }
+        for segment in small.segments + main.segments { stock.giveBack(segment) }
         for item in limbo {
             switch item {
-            case .segment(let segment): segment.deallocate()
+            case .segment(let segment): stock.giveBack(segment)
             case .index(let old, _): old.deallocate()
             }
         }
         index.deallocate()
     }
+
+    private var segmentBytes: Int { stock.segmentBytes }
 
     /// Bytes of the segments in the queues.
     var heldBytes: Int { small.bytes + main.bytes }
@@ -140,7 +139,7 @@ struct CacheQueues {
         var segment = (isMain ? main : small).segments.last
         if copy == nil {
             let bytes = CacheSegment.headerBytes + CacheSegment.roomBytes(block)
-            let fresh = takeSegment(bytes)
+            let fresh = stock.take(bytes)
             if isMain { main.push(fresh) } else { small.push(fresh) }
             copy = fresh.append(block, fileID: fileID, offset: offset)
             segment = fresh
@@ -150,11 +149,6 @@ struct CacheQueues {
         copy.lookups.pointee.store(0, ordering: .relaxed)
         segment.header.pointee.keptBlocks += 1
         return copy
-    }
-
-    private mutating func takeSegment(_ bytes: Int) -> CacheSegment {
-        if bytes > segmentBytes { return CacheSegment(capacity: bytes) }
-        return spares.popLast() ?? CacheSegment(capacity: segmentBytes)
     }
 
     private mutating func keepOutside(
@@ -185,13 +179,8 @@ struct CacheQueues {
                 let isPinned = segment.pins.pointee.load(ordering: .acquiring) > 0
                 if isPinned || segment.header.pointee.epoch >= oldest {
                     left.append(item)
-                } else if spares.count < Self.sparesMax,
-                    segment.header.pointee.capacity == segmentBytes
-                {
-                    segment.reset()
-                    spares.append(segment)
                 } else {
-                    segment.deallocate()
+                    stock.giveBack(segment)
                 }
             case .index(let old, let epoch):
                 if epoch >= oldest { left.append(item) } else { old.deallocate() }

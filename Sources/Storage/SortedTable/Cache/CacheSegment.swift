@@ -25,12 +25,13 @@ struct CacheSegment: Equatable {
 
     let memory: UnsafeMutableRawPointer
 
-    /// Takes memory for `capacity` bytes.
-    init(capacity: Int) {
+    /// An empty segment at `place`, or else in memory of its own.
+    init(capacity: Int, at place: UnsafeMutableRawPointer? = nil) {
         memory =
-            capacity < Self.mappedBytesMin
-            ? .allocate(byteCount: capacity, alignment: TableBlock.alignment)
-            : PageMemory.allocate(capacity)
+            place
+            ?? (capacity < Self.mappedBytesMin
+                ? .allocate(byteCount: capacity, alignment: TableBlock.alignment)
+                : PageMemory.allocate(capacity))
         memory.initializeMemory(as: UInt8.self, repeating: 0, count: Self.headerBytes)
         header.initialize(to: Header(capacity: capacity))
     }
@@ -54,11 +55,6 @@ struct CacheSegment: Equatable {
     /// Those who read a block of the segment without standing in the gate.
     var pins: UnsafeMutablePointer<Atomic<Int>> {
         (memory + (Self.headerBytes &- 8)).assumingMemoryBound(to: Atomic<Int>.self)
-    }
-
-    /// Makes an emptied segment new.
-    func reset() {
-        header.pointee = Header(capacity: header.pointee.capacity)
     }
 
     /// Copies a block behind the others; nil without room for it.

@@ -16,10 +16,11 @@ struct CacheShard: ~Copyable, Sendable {
     /// The address of the table that readers search.
     private let index: Atomic<UInt>
 
-    init(budgetBytes: Int, gate: EpochGate) {
+    init(budgetBytes: Int, gate: EpochGate, stock: SegmentStock) {
         let first = CacheIndex(capacity: 64)
         index = Atomic(first.address)
-        state = Mutex(CacheQueues(budgetBytes: budgetBytes, index: first, gate: gate))
+        state = Mutex(
+            CacheQueues(budgetBytes: budgetBytes, index: first, gate: gate, stock: stock))
     }
 
     deinit { state.withLock { $0.deallocate() } }

@@ -1,0 +1,56 @@
+import Platform
+import Synchronization
+
+/// Hands out the segments of a cache, from one stretch of memory that is as large as its budget.
+///
+/// A reader that fills a new page waits for the kernel, and one that jumps between small pages
+/// waits for the processor to find them. So the stretch has huge pages, and keeps what it has
+/// touched. Segments beyond it, which slow readers can cause, go back to the kernel at once.
+final class SegmentStock: Sendable {
+    /// A smaller cache has no stretch, since one huge page would be much of its budget.
+    private static let stretchBytesMin: Int = 16 << 20
+
+    private struct State {
+        var untouched: UInt
+        var free: [UInt] = []
+    }
+
+    /// The size of a segment, unless one block needs more.
+    let segmentBytes: Int
+    private let stretch: Range<UInt>
+    private let state: Mutex<State>
+
+    init(budgetBytes: Int, segmentBytes: Int) {
+        self.segmentBytes = segmentBytes
+        let bytes = budgetBytes - budgetBytes % segmentBytes
+        let memory = bytes < Self.stretchBytesMin ? nil : PageMemory.reserveHuge(bytes)
+        let start = UInt(bitPattern: memory)
+        stretch = start..<start + UInt(memory == nil ? 0 : bytes)
+        state = Mutex(State(untouched: start))
+    }
+
+    deinit {
+        guard let memory = UnsafeMutableRawPointer(bitPattern: stretch.lowerBound) else { return }
+        PageMemory.free(memory, stretch.count)
+    }
+
+    /// An empty segment of at least `bytes`.
+    func take(_ bytes: Int) -> CacheSegment {
+        if bytes > segmentBytes { return CacheSegment(capacity: bytes) }
+        let address: UInt? = state.withLock { state in
+            if let address = state.free.popLast() { return address }
+            guard stretch.contains(state.untouched) else { return nil }
+            defer { state.untouched += UInt(segmentBytes) }
+            return state.untouched
+        }
+        return CacheSegment(
+            capacity: segmentBytes, at: address.flatMap(UnsafeMutableRawPointer.init(bitPattern:)))
+    }
+
+    /// Takes back a segment at which nobody looks any more.
+    func giveBack(_ segment: CacheSegment) {
+        let address = segment.address
+        guard stretch.contains(address) else { return segment.deallocate() }
+        state.withLock { $0.free.append(address) }
+    }
+}

@@ -1,0 +1,28 @@
+import Testing
+
+@testable import SortedTable
+
+@Suite("The stock of the cache's segments")
+struct SegmentStockTests {
+    @Test("reuses what lies within its budget, and keeps nothing of what lies beyond")
+    func keepsItsBudget() {
+        let stock = SegmentStock(budgetBytes: 16 << 20, segmentBytes: 1 << 20)
+        let segments = (0..<20).map { _ in stock.take(100) }
+        #expect(Set(segments.map(\.address)).count == 20)
+        for segment in segments {
+            segment.header.pointee.used = 1 << 20
+            stock.giveBack(segment)
+        }
+        let again = (0..<16).map { _ in stock.take(100) }
+        #expect(Set(again.map(\.address)) == Set(segments.prefix(16).map(\.address)))
+        #expect(again.allSatisfy { $0.header.pointee.used == CacheSegment.headerBytes })
+    }
+
+    @Test("gives a large block a segment of its own size")
+    func servesLargeBlocks() {
+        let stock = SegmentStock(budgetBytes: 16 << 20, segmentBytes: 1 << 20)
+        let segment = stock.take(3 << 20)
+        #expect(segment.header.pointee.capacity == 3 << 20)
+        stock.giveBack(segment)
+    }
+}
