@@ -7,6 +7,9 @@ package struct StoreSetup: Sendable {
     /// Adds the rows of a command to a batch. It runs on one lane, in the order of the log.
     package typealias Decoder = @Sendable (UnsafeRawBufferPointer, inout WriteBatch) throws -> Void
 
+    /// Half of a node's, whose pages read whole blocks: a look-up expands a block for one row.
+    package static let blockBytes: Int = 4 << 10
+
     package var options: ShardStoreOptions
     package var decode: Decoder
     /// The time up to which rows have expired once a batch is applied.
@@ -25,6 +28,7 @@ package struct StoreSetup: Sendable {
         var tree = TreeOptions(keyspaces: [.store])
         tree.sizeForNode(memtableBytes: min(budget / 8, 512 << 20))
         tree.blockCacheBytes = budget / 2
+        tree.blockBytes = Self.blockBytes
         // Each table keeps a file open, and a program may usually have 1,024.
         tree.tablesMax = 400
         self.init(options: ShardStoreOptions(tree: tree))

@@ -57,9 +57,9 @@ enum EngineKind: String, CaseIterable, Sendable {
     var settings: String {
         switch self {
         case .magpie:
-            "production defaults: write buffers 4 x 32 MiB, cache 64 MiB, blocks 8 KiB, filters "
-                + "10 bits, lz4, for chat rows zstd on the last level, log segments 8 MiB; "
-                + "every turn of the log synced, also in fills"
+            "production defaults: write buffers 4 x 32 MiB, cache 64 MiB, blocks 8 KiB "
+                + "(plain rows 4), filters 10 bits, lz4, for chat rows zstd on the last level, "
+                + "log segments 8 MiB; every turn of the log synced, also in fills"
         case .rocksdb:
             "stock: write buffers 2 x 64 MiB, cache 64 MiB, default compression, no filter, "
                 + "checksums verified"

@@ -20,7 +20,11 @@ final class MagpieEngine: StorageEngine {
         tree.sizeForNode(
             memtableBytes: setup.tableBytes ?? setup.budget.writeBufferBytes / buffers)
         tree.blockCacheBytes = setup.budget.blockCacheBytes
-        tree.allowsZstd = setup.layout == .chat
+        if setup.layout == .chat {
+            tree.allowsZstd = true
+        } else {
+            tree.blockBytes = StoreSetup.blockBytes
+        }
         if let bytes = setup.tableBytes { tree.tableBytes = bytes }
         var own = StoreSetup(options: ShardStoreOptions(tree: tree))
         own.options.sizeLogForNode()
