@@ -23,6 +23,14 @@ package enum PageMemory {
         return memory
     }
 
+    /// Gives back the memory behind whole pages, and keeps their addresses.
+    package static func release(_ memory: UnsafeMutableRawPointer, _ bytes: Int) {
+        // Where pages are larger than 4 KiB, a call for a part of one must not take its neighbours.
+        let page = UInt(getpagesize())
+        guard UInt(bitPattern: memory) % page == 0, UInt(bytes) % page == 0 else { return }
+        madvise(memory, bytes, MADV_DONTNEED)
+    }
+
     /// Gives back all that was taken or reserved for `bytes`. Where the kernel cannot, because a
     /// process may have so many mappings, at least the memory behind them.
     package static func free(_ memory: UnsafeMutableRawPointer, _ bytes: Int) {

@@ -18,10 +18,16 @@ struct SegmentStockTests {
         #expect(again.allSatisfy { $0.header.pointee.used == CacheSegment.headerBytes })
     }
 
-    @Test("gives a large block a segment of its own size")
+    @Test("gives a large block a segment of its own size, for which free ones give their memory up")
     func servesLargeBlocks() {
         let stock = SegmentStock(budgetBytes: 16 << 20, segmentBytes: 1 << 20)
+        let (free, used) = (stock.take(100), stock.take(100))
+        for small in [free, used] {
+            small.memory.storeBytes(of: 7, toByteOffset: 800, as: Int.self)
+        }
+        stock.giveBack(free)
         let segment = stock.take(3 << 20)
+        #expect([free, used].map { $0.memory.load(fromByteOffset: 800, as: Int.self) } == [0, 7])
         #expect(segment.header.pointee.capacity == 3 << 20)
         stock.giveBack(segment)
     }

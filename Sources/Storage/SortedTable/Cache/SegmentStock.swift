@@ -13,6 +13,8 @@ final class SegmentStock: Sendable {
     private struct State {
         var untouched: UInt
         var free: [UInt] = []
+        /// The first so many of them have no memory behind them.
+        var releasedCount: Int = 0
     }
 
     /// The size of a segment, unless one block needs more.
@@ -36,15 +38,32 @@ final class SegmentStock: Sendable {
 
     /// An empty segment of at least `bytes`.
     func take(_ bytes: Int) -> CacheSegment {
-        if bytes > segmentBytes { return CacheSegment(capacity: bytes) }
+        if bytes > segmentBytes {
+            releaseFree()
+            return CacheSegment(capacity: bytes)
+        }
         let address: UInt? = state.withLock { state in
-            if let address = state.free.popLast() { return address }
+            if let address = state.free.popLast() {
+                state.releasedCount = min(state.releasedCount, state.free.count)
+                return address
+            }
             guard stretch.contains(state.untouched) else { return nil }
             defer { state.untouched += UInt(segmentBytes) }
             return state.untouched
         }
         return CacheSegment(
             capacity: segmentBytes, at: address.flatMap(UnsafeMutableRawPointer.init(bitPattern:)))
+    }
+
+    /// Large blocks lie beyond the stretch, so what they have pushed out of it goes to the kernel.
+    private func releaseFree() {
+        state.withLock { state in
+            for address in state.free[state.releasedCount...] {
+                guard let memory = UnsafeMutableRawPointer(bitPattern: address) else { continue }
+                PageMemory.release(memory, segmentBytes)
+            }
+            state.releasedCount = state.free.count
+        }
     }
 
     /// Takes back a segment at which nobody looks any more.
