@@ -33,8 +33,6 @@ final class SnapshotSource: @unchecked Sendable {
         var window = ChunkWindow()
     }
 
-    private static let chunkBytes = 512 << 10
-
     private let owners: SlotOwners
     private let keyspaces: [KeyspaceOptions]
     private let clock: any Clock
@@ -156,7 +154,7 @@ final class SnapshotSource: @unchecked Sendable {
     private func answer(_ cursor: SnapshotCursor, _ place: Int) {
         let isStreamed = takesStream(exports[place].node)
         exports[place].endMs = max(exports[place].endMs, nowMs + StoreLimits.exportGraceMs)
-        exports[place].window.noteAsked(cursor)
+        exports[place].window.noteAsked(cursor, nowMs: nowMs)
         while let next = exports[place].window.next {
             let lastKey = sendChunk(at: next, place, isStreamed: isStreamed)
             exports[place].window.noteSent(upTo: lastKey)
@@ -186,7 +184,7 @@ final class SnapshotSource: @unchecked Sendable {
         do {
             let chunk = try export.snapshot.rows(
                 keyspace.keyspace, from: lower, to: range.upper,
-                bytesMax: Self.chunkBytes)
+                bytesMax: export.window.chunkBytes)
             let position = export.position
             send(
                 .snapshotChunk(
