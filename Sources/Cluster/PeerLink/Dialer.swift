@@ -6,11 +6,15 @@ import Platform
 import Replication
 
 /// Keeps a channel to one peer: dials, waits a little longer after each failure, dials again.
-/// It lives on the event loop.
+/// Several addresses take turns, until the first has answered once. It lives on the event loop.
 final class Dialer {
     private let node: NodeNumber
     private let kind: ChannelKind
-    let address: String
+    private var addresses: [String]
+    /// The one that is in use, or is tried next.
+    private(set) var address: String
+    /// The first of the addresses, once it has answered.
+    private var proven: String?
     private let loop: PeerLoop
     private var backoff: Backoff
     private var connection: PeerConnection?
@@ -18,14 +22,20 @@ final class Dialer {
     private var isConnecting = false
     private var isStopped = false
 
-    init(_ route: PeerLoop.Route, address: String, loop: PeerLoop) {
+    init(_ route: PeerLoop.Route, addresses: [String], loop: PeerLoop) {
         (node, kind) = (route.node, route.kind)
-        self.address = address
+        (self.addresses, address) = (addresses, addresses[0])
         self.loop = loop
         backoff = Backoff(
             base: Duration(loop.configuration.reconnectMin),
             cap: Duration(loop.configuration.reconnectMax), jitter: 0.5, seed: loop.generator.next()
         )
+    }
+
+    /// Takes other addresses; false if the one in use is not among them.
+    func adopt(_ others: [String]) -> Bool {
+        addresses = others
+        return others.contains(address)
     }
 
     /// Begins an attempt, unless one runs.
@@ -78,7 +88,10 @@ final class Dialer {
     }
 
     /// The channel works.
-    func opened() { backoff.reset() }
+    func opened() {
+        backoff.reset()
+        if address == addresses.first { proven = address }
+    }
 
     /// The connection has ended, open or not.
     func ended(_ ended: PeerConnection) {
@@ -100,6 +113,8 @@ final class Dialer {
 
     private func dialLater() {
         guard !isStopped else { return }
+        let next = addresses.drop { $0 != address }.dropFirst().first
+        address = (proven == addresses.first ? nil : next) ?? addresses.first ?? address
         retry?.cancel()
         let wait = TimeAmount(backoff.next())
         retry = loop.eventLoop.assumeIsolated().scheduleTask(in: wait) { self.dial() }

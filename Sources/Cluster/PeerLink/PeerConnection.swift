@@ -18,7 +18,12 @@ final class PeerConnection: ChannelInboundHandler {
         case accepted
     }
 
-    private enum Phase { case greeting, open, closing }
+    private enum Phase: Equatable {
+        case greeting
+        /// The peer says that it is a process which has a channel here already.
+        case contested(PeerHello, since: NIODeadline)
+        case open, closing
+    }
 
     /// Frames are copied into batches of about this size, each one write.
     private static let batchBytes = 256 << 10
@@ -127,6 +132,7 @@ final class PeerConnection: ChannelInboundHandler {
             guard now - startedAt >= loop.configuration.handshakeTimeout else { return }
             loop.logger.debug("peer handshake timed out", metadata: ["peer": "\(place)"])
             close()
+        case .contested(let hello, let since): settle(hello, contestedSince: since, now: now)
         case .open:
             if now - heardAt >= loop.configuration.silenceMax {
                 if kind == .main {
@@ -148,6 +154,8 @@ final class PeerConnection: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         var bytes = unwrapInboundIn(data)
         guard phase != .closing else { return }
+        // A node that dials says nothing more before it is answered.
+        if case .contested = phase { return close() }
         heardAt = .now()
         if pending.readableBytes == 0 {
             pending = bytes
@@ -169,7 +177,7 @@ final class PeerConnection: ChannelInboundHandler {
             switch (decoded.greeting, role) {
             case (.hello(let hello, let kind), .accepted):
                 self.kind = kind
-                welcome(hello)
+                settle(hello, contestedSince: .now(), now: .now())
             case (.hello(let hello, _), .dialed(let node, _)): understand(hello, from: node)
             case (.refusal(let refusal), _):
                 let isOfOther = refusal.code == .version
@@ -194,11 +202,21 @@ final class PeerConnection: ChannelInboundHandler {
         }
     }
 
-    /// A node has introduced itself on a connection that it opened.
-    private func welcome(_ hello: PeerHello) {
+    /// Answers a node that has introduced itself on a connection that it opened.
+    ///
+    /// A process dials again only after it has given its channel up. So if that channel goes on
+    /// pinging, the newcomer is a clone, and if it falls silent, the newcomer takes its place.
+    private func settle(_ hello: PeerHello, contestedSince since: NIODeadline, now: NIODeadline) {
         if let refusal = certificateRefusal(hello) ?? loop.refusal(of: hello, own: own) {
             refuse(refusal, node: hello.node)
             return
+        }
+        let ping = loop.configuration.pingInterval
+        if kind == .main, let rival = loop.channel(from: hello.node), now - rival.heardAt < 3 * ping
+        {
+            phase = .contested(hello, since: since)
+            guard rival.heardAt - since >= 2 * ping else { return }
+            return refuse(PeerRules.cloneRefusal(hello.node), node: hello.node)
         }
         peer = hello
         phase = .open

@@ -103,6 +103,9 @@ package final class PeerLink: PeerTransport {
         loop.eventLoop.execute { loop.setPeers(peers) }
     }
 
+    /// See ``PeerTransport``.
+    package func address(of node: NodeNumber) -> String? { loop.reached.withLock { $0[node] } }
+
     /// Ends; see ``PeerTransport``. It waits for the sockets to close. A second call does nothing.
     package func stop() {
         let loop = loop

@@ -2,6 +2,7 @@ import Bytes
 import Logging
 import NIOCore
 import Replication
+import Synchronization
 
 /// Everything of the transport that lives on its event loop: the port, the connections, the clock.
 // Touched on `eventLoop` only, which every entry point asserts or reaches by `execute`/`submit`;
@@ -21,6 +22,8 @@ final class PeerLoop: @unchecked Sendable {
     let configuration: PeerLinkConfiguration
     private let outboxes: (main: Outbox, bulk: Outbox)
     let logger: Logger
+    /// Where each open main channel leads. Any thread.
+    let reached: Mutex<[NodeNumber: String]> = Mutex([:])
     /// Jitter between attempts.
     var generator: SplitMix64
 
@@ -29,7 +32,7 @@ final class PeerLoop: @unchecked Sendable {
     private var take: (@Sendable (PeerEvent) -> Void)?
     private var listener: (any Channel)?
     private var ticker: RepeatedTask?
-    /// Two for each configured peer.
+    /// One for each configured peer, and one for bulk frames once it has answered.
     private var dialers: [Route: Dialer] = [:]
     /// The list while there is no start yet.
     private var wanted: [(node: NodeNumber, address: String)] = []
@@ -113,21 +116,21 @@ final class PeerLoop: @unchecked Sendable {
             wanted = peers
             return
         }
-        var addresses: [NodeNumber: String] = [:]
+        var addresses: [NodeNumber: [String]] = [:]
         for peer in peers where peer.node != own && peer.node != 0 {
-            addresses[peer.node] = peer.address
+            addresses[peer.node, default: []].append(peer.address)
         }
-        for (route, dialer) in dialers where addresses[route.node] != dialer.address {
-            dialers[route] = nil
-            dialer.stop()
-            if addresses[route.node] == nil { accepted[route]?.close() }
-        }
-        for (node, address) in addresses {
-            for route in ChannelKind.allCases.map({ Route(node: node, kind: $0) })
-            where dialers[route] == nil {
-                dialers[route] = Dialer(route, address: address, loop: self)
+        for (main, dialer) in dialers
+        where main.kind == .main && !dialer.adopt(addresses[main.node] ?? []) {
+            for route in ChannelKind.allCases.map({ Route(node: main.node, kind: $0) }) {
+                dialers.removeValue(forKey: route)?.stop()
+                if addresses[route.node] == nil { accepted[route]?.close() }
             }
-            if listener != nil { dialers[Route(node: node, kind: .main)]?.dial() }
+        }
+        for (node, own) in addresses {
+            let route = Route(node: node, kind: .main)
+            if dialers[route] == nil { dialers[route] = Dialer(route, addresses: own, loop: self) }
+            if listener != nil { dialers[route]?.dial() }
         }
     }
 
@@ -199,6 +202,11 @@ final class PeerLoop: @unchecked Sendable {
             live: accepted[route]?.peer?.incarnation)
     }
 
+    /// The open main channel that a node has dialed.
+    func channel(from node: NodeNumber) -> PeerConnection? {
+        accepted[Route(node: node, kind: .main)]
+    }
+
     /// A node that dialed is welcome. The same process may come again before its former channel
     /// is known to be dead: the new one counts.
     func welcomed(_ connection: PeerConnection, _ hello: PeerHello) {
@@ -210,9 +218,17 @@ final class PeerLoop: @unchecked Sendable {
     func opened(_ connection: PeerConnection, _ node: NodeNumber, _ hello: PeerHello) {
         dialers[Route(node: node, kind: connection.kind)]?.opened()
         outbox(connection.kind).open(node)
-        guard connection.kind == .main else { return }
+        guard connection.kind == .main, case .dialed(_, let address) = connection.role else {
+            return
+        }
         told = [:]
-        dialers[Route(node: node, kind: .bulk)]?.dial()
+        reached.withLock { $0[node] = address }
+        let bulk = Route(node: node, kind: .bulk)
+        if dialers[bulk]?.address != address {
+            dialers.removeValue(forKey: bulk)?.stop()
+            dialers[bulk] = Dialer(bulk, addresses: [address], loop: self)
+        }
+        dialers[bulk]?.dial()
         take?(.connected(hello))
     }
 
@@ -226,7 +242,10 @@ final class PeerLoop: @unchecked Sendable {
         case .dialed(let node, _):
             if wasOpen, let peer = connection.peer {
                 outbox(kind).close(node)
-                if kind == .main { take?(.disconnected(node, incarnation: peer.incarnation)) }
+                if kind == .main {
+                    reached.withLock { $0[node] = nil }
+                    take?(.disconnected(node, incarnation: peer.incarnation))
+                }
             }
             dialers[Route(node: node, kind: kind)]?.ended(connection)
         }

@@ -75,6 +75,14 @@ enum PeerRules {
         text: "these two nodes run releases that don't form a cluster together: "
             + "stop all nodes, then start the new release on every one")
 
+    /// The refusal of a second process with the data directory of one that is connected.
+    static func cloneRefusal(_ node: NodeNumber) -> PeerRefusal {
+        PeerRefusal(
+            code: .duplicate,
+            text: "two processes claim node \(node), with copies of one data directory: stop the "
+                + "one that came later, and delete its copy")
+    }
+
     /// The refusal of a greeting that is corrupt or wrong inside.
     static func malformedRefusal(_ error: DecodeError) -> PeerRefusal {
         PeerRefusal(

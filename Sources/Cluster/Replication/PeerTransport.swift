@@ -71,8 +71,11 @@ package protocol PeerTransport: Sendable {
     ) throws
 
     /// The nodes to keep channels to, by number, with their addresses HOST:PORT; replaces the
-    /// former list. The own number is ignored. Any thread.
+    /// former list. The own number is ignored, and a node may stand twice. Any thread.
     func setPeers(_ peers: [(node: NodeNumber, address: String)])
+
+    /// Which of a node's addresses its open channel leads to. Any thread.
+    func address(of node: NodeNumber) -> String?
 
     /// Ends: closes every channel and the port. When it returns, no event comes any more. It waits,
     /// so it must not be called from `hello` or `take`.
@@ -80,6 +83,9 @@ package protocol PeerTransport: Sendable {
 }
 
 extension PeerTransport {
+    /// A transport in memory has no addresses.
+    package func address(of node: NodeNumber) -> String? { nil }
+
     /// A transport in memory needs no second channel.
     package func sendBulk(_ frame: [UInt8], to node: NodeNumber) -> Bool { send(frame, to: node) }
 }

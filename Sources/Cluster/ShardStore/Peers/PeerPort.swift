@@ -69,6 +69,8 @@ package final class PeerPort: Sendable {
         transport.setPeers(peers.map { ($0.number, $0.peerAddress) })
     }
 
+    func address(of node: NodeNumber) -> String? { transport.address(of: node) }
+
     /// Queues a frame on the channel for its kind; false when it is lost for certain.
     package func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
         Self.isBulk(frame) ? transport.sendBulk(frame, to: node) : transport.send(frame, to: node)
