@@ -26,7 +26,7 @@ final class Audit: Sendable {
         self.clock = clock
     }
 
-    /// One line; `refusal` when it was not done.
+    /// One line; `refusal` when it was not done, or when nobody knows whether it was.
     func note(
         _ what: String, by user: String? = nil, from address: String,
         _ details: Logger.Metadata = [:], refusal: ServiceError? = nil
@@ -40,8 +40,10 @@ final class Audit: Sendable {
         metadata["audit"] = "\(what)"
         if let user { metadata["user"] = "\(user)" }
         if !address.isEmpty { metadata["address"] = "\(address)" }
-        if let refusal { metadata["refused"] = "\(refusal.code.rawValue)" }
-        logger.notice(refusal == nil ? "\(what)" : "refused: \(what)", metadata: metadata)
+        guard let refusal else { return logger.notice("\(what)", metadata: metadata) }
+        let verdict = refusal.code == .noQuorum ? "uncertain" : "refused"
+        metadata[verdict] = "\(refusal.code.rawValue)"
+        logger.notice("\(verdict): \(what)", metadata: metadata)
     }
 
     /// Whether a refusal gets a line, and how many before it got none.

@@ -309,7 +309,7 @@ package final class Shards: Sendable {
     ) {
         guard let first = commands.first else { return next() }
         propose(first, orRefuse: answer) { [self] _ in
-            propose(inTurn: Array(commands.dropFirst()), orRefuse: answer, next)
+            propose(inTurn: Array(commands.dropFirst()), orRefuse: afterChange(answer), next)
         }
     }
 
@@ -388,5 +388,21 @@ package func unlessRefused<Step, Value>(
         case .success(let step): next(step)
         case .failure(let error): answer(.failure(error))
         }
+    }
+}
+
+/// Makes the answer for the steps of a call behind its first change. A refusal would tell the
+/// client that nothing has changed, so a node's trouble becomes an unknown outcome.
+package func afterChange<Value>(_ answer: @escaping Answer<Value>) -> Answer<Value> {
+    { result in
+        answer(
+            result.mapError { error in
+                guard [.unavailable, .readOnly, .rateLimited].contains(error.code) else {
+                    return error
+                }
+                return ServiceError(
+                    .noQuorum, "the change is made, at least in part, but then: \(error.detail)",
+                    retryAfterMs: error.retryAfterMs)
+            })
     }
 }

@@ -23,7 +23,8 @@ package final class AccountChanges: Sendable {
         self.work = work
     }
 
-    /// Changes an account; answers once the change holds on every node and in every conversation.
+    /// Changes an account; answers once the change holds on every node, and in every conversation
+    /// that is not down.
     func change(_ user: UserID, _ change: AccountChange, answer: @escaping Answer<Void>) {
         var commands = [PeopleCommand.account(user, change)]
         switch change {
@@ -36,8 +37,9 @@ package final class AccountChanges: Sendable {
             switch change {
             case .setDisabled(true): shards.afterLeases { answer(.success(())) }
             case .delete, .endGuest:
-                shards.afterLeases { [self] in doChores(of: user, answer: answer) }
-            case .setWriters: doChores(of: user, answer: answer)
+                // The account is gone whatever becomes of its chores, which stay due.
+                shards.afterLeases { [self] in doChores(of: user) { _ in answer(.success(())) } }
+            case .setWriters: doChores(of: user, answer: afterChange(answer))
             default: answer(.success(()))
             }
         }

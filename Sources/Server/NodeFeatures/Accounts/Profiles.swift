@@ -97,13 +97,14 @@ package final class Profiles: ProfilePort {
             displayName: request.displayName, avatar: request.avatar,
             isLastSeenVisible: request.isLastSeenVisible)
         let commands = changes.compactMap(\.self).map { Command.people(.account(user, $0)) }
-        let show: Answer<Void> = unlessRefused(answer) { [self] in
-            shards.read(.any, for: .device(identity.device), answer) { queries in
+        let show: Answer<Void> = unlessRefused(afterChange(answer)) { [self] in
+            shards.read(.any, for: .device(identity.device), afterChange(answer)) { queries in
                 guard let view = try queries.user(user) else { throw ServiceError.noUser }
                 return view
             }
         }
-        let finish: Answer<Void> = unlessRefused(answer) { [self] in
+        let rest = commands.isEmpty ? answer : afterChange(answer)
+        let finish: Answer<Void> = unlessRefused(rest) { [self] in
             if request.writers == nil {
                 show(.success(()))
             } else {

@@ -124,7 +124,8 @@ package final class People: PeoplePort {
             + sides.map { Command.createDirect(conversation: pair, by: $0, peer: $1) }
         return .run { [shards] answer in
             shards.propose(inTurn: commands, orRefuse: answer) {
-                shards.read(.any, for: .node, answer) { queries in
+                shards.read(.any, for: .node, commands.isEmpty ? answer : afterChange(answer)) {
+                    queries in
                     guard let view = try queries.conversation(pair, asker: user) else {
                         throw ServiceError.noConversation
                     }

@@ -41,7 +41,8 @@ package struct PlanRunner: Sendable {
                 let whole = commands.map { Command.people($0).with(bots: bots) }
                 shards.propose(inTurn: whole, orRefuse: answer) { [self] in
                     // The change is made, so its answer must not meet a rate limit.
-                    shards.read(.any, for: .node, answer, show)
+                    shards.read(
+                        .any, for: .node, whole.isEmpty ? answer : afterChange(answer), show)
                 }
             }
         }

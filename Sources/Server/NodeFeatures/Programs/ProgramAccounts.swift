@@ -136,7 +136,7 @@ package final class ProgramAccounts: ProgramAccountPort {
         ]
         return { [self] answer in
             shards.propose(inTurn: commands, orRefuse: answer) { [self] in
-                shards.read(.any, for: .node, answer) { [self] queries in
+                shards.read(.any, for: .node, afterChange(answer)) { [self] queries in
                     var view = try webhook(id, queries)
                     view.secret = secret.text
                     return .webhook(view)
