@@ -109,7 +109,7 @@ extension SearchIndexer {
                 notice("search index of shard \(shard.shard): other spellings of words are added")
             } else if shard.isScanning {
                 notice(
-                    "search index of shard \(shard.shard): it is made anew from the messages, "
+                    "search index of \(name(of: shard)): it is made anew from the messages, "
                         + "because \(shard.rebuildReason)")
             }
         } catch {

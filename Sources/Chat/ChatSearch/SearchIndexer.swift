@@ -226,6 +226,13 @@ package final class SearchIndexer: @unchecked Sendable {
         }
     }
 
+    /// The shards that share an index, for the log.
+    func name(of index: SearchShard) -> String {
+        let map = owners.map
+        let family = map.owners(of: .conversations).filter { map.founder(of: $0) == index.shard }
+        return family.count > 1 ? "the shards \(family)" : "shard \(family.first ?? index.shard)"
+    }
+
     var nowNs: UInt64 { clock.monotonicNanoseconds() }
 
     /// Lets the lane give way to clients, unless the node is stopping.
