@@ -10,6 +10,8 @@ package struct BackupJob {
     package var isTakingOver = false
     /// The backups whose deletion an operator has agreed to; nil at night, when nobody is asked.
     package var announced: [BackupName]?
+    /// Is told why the node refuses, when the job begins to wait for it.
+    package var waiting: (String) -> Void = { _ in }
 
     private let place: BackupPlace
     private let terms: BackupTerms
@@ -63,7 +65,7 @@ package struct BackupJob {
     /// Returns the bytes of the node's answer; nil when the backup is complete.
     private func step(_ run: BackupRun) throws -> Int? {
         guard let request = run.request, request != .end else { return nil }
-        let bytes = try patiently { try ask(request) }
+        let bytes = try patiently(telling: waiting) { try ask(request) }
         try run.take(BackupAnswer(decoding: bytes))
         return bytes.count
     }
@@ -86,7 +88,10 @@ package struct BackupJob {
 
 /// Repeats a call to a node for a minute, enough for a restart or an election, while it is refused
 /// for a reason that may pass. Blocks.
-package func patiently<Value>(_ call: () throws -> Value) throws -> Value {
+package func patiently<Value>(
+    telling waiting: (String) -> Void = { _ in }, _ call: () throws -> Value
+) throws -> Value {
+    var reason: String?
     let clock = LinuxClock()
     let endNs = clock.monotonicNanoseconds() + 60_000_000_000
     while true {
@@ -96,6 +101,7 @@ package func patiently<Value>(_ call: () throws -> Value) throws -> Value {
             where [.unavailable, .noQuorum, .rateLimited].contains(error.code)
             && clock.monotonicNanoseconds() < endNs
         {
+            if exchange(&reason, with: error.detail) != error.detail { waiting(error.detail) }
             Blocking.pause(.seconds(1))
         }
     }

@@ -140,6 +140,9 @@ extension BackUp {
                 (job.isTakingOver, job.announced) = (
                     takeOver || plan.isServersOwn, plan.doomed
                 )
+                job.waiting = {
+                    FileHandle.standardError.show("trying again for a minute: \($0.escaped)\n")
+                }
                 var progress = Progress()
                 do {
                     let result = try job.run(in: repository) { run, bytes in
