@@ -145,15 +145,31 @@ package final class MediaKeeper: Sendable {
     }
 
     /// Draws the id of an upload, if possible in a shard that is up and whose files this node
-    /// keeps.
+    /// keeps. Above all, two of that shard's nodes should have room.
     package func newBlobID(_ random: any RandomSource) -> BlobID {
-        var blob = BlobID(hash: random.bytes(16))
+        let (cramped, owners) = (crampedNodes, site.store.owners)
+        var (blob, roomy): (BlobID, BlobID?) = (BlobID(hash: random.bytes(16)), nil)
         for _ in 0..<Self.drawsMax {
-            let owners = site.store.owners
-            if site.holds(blob), !owners.remote.contains(owners.shard(of: blob.slot)) { break }
+            if cramped.count < 2
+                || site.cluster.voters(at: blob.slot).count(where: cramped.contains) < 2
+            {
+                if site.holds(blob), !owners.remote.contains(owners.shard(of: blob.slot)) {
+                    return blob
+                }
+                roomy = blob
+            }
             blob = BlobID(hash: random.bytes(16))
         }
-        return blob
+        return roomy ?? blob
+    }
+
+    /// Where files are spread, the nodes that have room for less than 16 MiB more.
+    private var crampedNodes: [NodeNumber] {
+        stocks.compactMap { node, stock in
+            guard let files = report(of: node) else { return nil }
+            let used = files.bytes.addingReportingOverflow(files.garbageBytes).partialValue
+            return stock.capacityBytes - min(stock.capacityBytes, used) < 16 << 20 ? node : nil
+        }
     }
 
     /// Draws an id in the slot of another, so that the records of both can share a log entry.
