@@ -16,6 +16,44 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} serves no clients."
           description: "Its /readyz says what it waits for."
+      - alert: MagpieShardDown
+        expr: magpie_shards_down > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} finds shards without a majority."
+          description: "Run 'magpie admin status' for the shards and the remedy."
+      - alert: MagpieNoLeader
+        expr: max by (job, shard) (magpie_shard_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Shard {{ $labels.shard }} has no leader."
+          description: "Run 'magpie admin status'."
+      - alert: MagpieLagging
+        expr: >-
+          magpie_shard_lag_entries > 10000 and deriv(magpie_shard_lag_entries[10m]) > 0
+          or magpie_shard_learner_lag_entries > 10000
+          and deriv(magpie_shard_learner_lag_entries[10m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica of shard {{ $labels.shard }} falls further behind."
+          description: "Look for a node that is down, or a slow disk or network."
+      - alert: MagpieDiskHangs
+        expr: magpie_disk_hanging > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} takes seconds to sync."
+          description: "Check the disk, or replace it."
+      - alert: MagpieLinkBroken
+        expr: magpie_links_broken > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach a node that others can."
+          description: "Run 'magpie admin status' for the pair, and check the network between them."
       - alert: MagpieDiskFull
         expr: magpie_disk_room > 0
         for: 1m

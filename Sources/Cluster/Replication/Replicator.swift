@@ -80,7 +80,8 @@ package final class Replicator: @unchecked Sendable {
     var isUnmarked = false
     var quietTicks = 0
     /// Ticks since the turn under way began.
-    var turnTicks = 0
+    /// For how many ticks the present turn of the log has lasted.
+    package internal(set) var turnTicks = 0
     private(set) var ticks: UInt64 = 0
     var failure: LogError?
     var forgetfulGroup: GroupID?

@@ -16,6 +16,10 @@ extension ServiceError {
     /// The command is in no log.
     static let leaderless = ServiceError(
         .unavailable, "the shard has no leader yet", retryAfterMs: StoreLimits.retryMs)
+    /// A read was confirmed, but the rows here did not get that far in time.
+    static let behind = ServiceError(
+        .noQuorum, "this node is still catching up with the others: try again, or use another node",
+        retryAfterMs: StoreLimits.retryMs)
     /// A read could not be confirmed.
     static let noQuorum = ServiceError(
         .noQuorum,

@@ -37,8 +37,8 @@ package final class ShardStore: Sendable {
         package var map: @Sendable (ClusterMap) -> Void = { _ in }
         /// No shard has a replica on this node, which leaves, any more.
         package var left: @Sendable (NodeNumber) -> Void = { _ in }
-        /// Leaders of all shards are within reach, or are not any more.
-        package var inTouch: @Sendable (Bool) -> Void = { _ in }
+        /// The node's ``Health`` lets it serve clients again, or does so no more.
+        package var serving: @Sendable (Bool) -> Void = { _ in }
 
         /// This node or another answers for other shards than before.
         package var holders: @Sendable () -> Void = {}
@@ -345,11 +345,12 @@ package final class ShardStore: Sendable {
     }
 
     /// Tells the other nodes how this one is.
-    package func tellPeers(load: Double, isReady: Bool) {
+    package func tellPeers(load: Double, isReady: Bool, keepsBackups: Bool) {
         let gossip = Gossip(
             load: load, isReady: isReady && !cluster.isClockOff, groupsLed: leadership.count,
-            wallMs: clock.wallMilliseconds(), mapEpoch: cluster.epoch)
-        cluster.tellAll(.gossip(gossip))
+            wallMs: clock.wallMilliseconds(), mapEpoch: cluster.epoch,
+            health: cluster.health[cluster.node], keepsBackups: keepsBackups)
+        cluster.tellAll(gossip)
     }
 
     /// Makes a cut of everything applied, unless the tree has as many on their way as it may.

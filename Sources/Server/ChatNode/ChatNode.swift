@@ -155,7 +155,7 @@ package final class ChatNode: Sendable {
         }
         events.map = { [participation] in participation.adopt($0) }
         events.left = { [membership] in membership.finishLeaving($0) }
-        events.inTouch = { [participation] in participation.note(isInTouch: $0) }
+        events.serving = { [participation] in participation.note(isHealthy: $0) }
         return events
     }
 

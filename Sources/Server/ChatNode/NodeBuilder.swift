@@ -187,7 +187,7 @@ final class NodeBuilder {
         notice: notice)
     lazy var participation = Participation(
         shards: shards, store: store, meters: meters, acceptance: acceptance, voters: voters,
-        loadMeter: loadMeter, notice: notice)
+        loadMeter: loadMeter, disk: storage.disk, notice: notice)
     private lazy var acceptance = Acceptance(
         cluster: store.cluster, meters: meters, isSoleVoter: storage.opening.soleVoter.isTrue,
         directory: configuration.directory, notice: notice)

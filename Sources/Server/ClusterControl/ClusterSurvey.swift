@@ -18,6 +18,7 @@ struct ClusterSurvey {
     let load: LoadSurvey
     let moves: [Balancer.Move]
     let nowMs: Milliseconds
+    var down: [ShardReport] = []
 
     var plan: ClusterPlan {
         let planner = spread?.planner
@@ -38,14 +39,15 @@ struct ClusterSurvey {
                 Step(action: "this node counts the files", reason: "moves depend on them"))
         }
         let risks: [[String]] = [
-            nodeRisks, shortfalls.map { "N\($0.text.dropFirst())." },
+            down.map(\.outage), nodeRisks, nodes.flatMap(\.troubles),
+            shortfalls.map { "N\($0.text.dropFirst())." },
             FailureDomain.allCases.compactMap(risk), restoreRisks, load.limits,
         ]
         return ClusterPlan(
             policy: layout.policy, files: layout.sets.isEmpty ? [] : spread?.shares ?? [],
             voters: layout.voters, leaders: layout.leaders.map(\.node),
             pinned: layout.leaders.indices.filter { layout.leaders[$0].isPinned },
-            survives: (voters.count >= 3 ? ["node"] : []) + survived,
+            survives: down.isEmpty ? (voters.count >= 3 ? ["node"] : []) + survived : [],
             risks: Array(risks.joined()),
             steps: Array(
                 [
@@ -61,7 +63,7 @@ struct ClusterSurvey {
     private var nodeRisks: [String] {
         let few = "With fewer than three voters, the loss of one stops the service. Add nodes."
         let groups = [layout.voters] + layout.sets.map(\.voters)
-        let absent = nodes.filter { !$0.isConnected }.map(\.number)
+        let absent = nodes.filter { !$0.isConnected && !$0.isReachedByOthers }.map(\.number)
         let away = absent.filter(groups.joined().contains).map { node in
             layout.sets.isEmpty || groups.dropFirst().joined().contains(node)
                 ? "Voter \(node) cannot be reached, so less is survived now. Start or replace it."
@@ -127,7 +129,8 @@ struct ClusterSurvey {
         let isNew = shards.contains {
             self.rows.isEverywhere($0.shard) && !($0.voters + $0.learners).contains(number)
         }
-        let lacksRows = isNew || report?.isConnected == true && report?.isReady == false
+        let isSick = report?.health.map { !$0.isInTouch || $0.disk == .hanging } ?? false
+        let lacksRows = isNew || report?.isConnected == true && report?.isReady == false && !isSick
         // What a node fetches for a move is a step of its own.
         let media = layout.sets.contains { $0.move?.target == number } ? nil : report?.media
         let allFiles =

@@ -19,6 +19,7 @@ package final class FileMoves: Sendable {
         var awaySinceMs: [NodeNumber: Milliseconds] = [:]
         var present: [NodeNumber] = []
         var changedMs: Milliseconds = 0
+        var dips: DiskDips = DiskDips()
     }
 
     private let maps: MapChanges
@@ -75,9 +76,13 @@ package final class FileMoves: Sendable {
         for shard in owners.dataShards {
             if let slots = owners.slots(of: shard) { sets.divide(at: slots.lowerBound, for: shard) }
         }
-        return Spread(
+        let health = maps.store.cluster.health
+        var spread = Spread(
             map, sets: sets, rules: rules, stocks: media.stocks, sizes: sizes,
             work: map.hasLearners ? nil : work.all, freeShards: owners.freeShards)
+        spread.formerCapacities = watch.withLock { $0.dips.formerCapacities }
+        spread.closed = Set(map.staying.filter { health[$0]?.takesWrites == false })
+        return spread
     }
 
     /// Throws if going over to a map would fill a disk, or leave files with fewer copies.
@@ -125,7 +130,8 @@ package final class FileMoves: Sendable {
     /// Every node watches who is away, each second, so that a new leader can go on.
     func tick() {
         let (map, nowMs) = (maps.store.cluster.map, shards.monotonicMs)
-        let present = map.nodes.map(\.number).filter(maps.isPresent)
+        let present = maps.store.cluster.health.alive.sorted()
+        let capacities = media.stocks.mapValues(\.capacityBytes)
         let isSettled = watch.withLock { watch in
             // A node that reaches no majority may be the one that is away.
             let away =
@@ -133,6 +139,7 @@ package final class FileMoves: Sendable {
                 ? [] : map.nodes.map(\.number).filter { !present.contains($0) }
             watch.awaySinceMs = Dictionary(
                 uniqueKeysWithValues: away.map { ($0, watch.awaySinceMs[$0] ?? nowMs) })
+            watch.dips.step(capacities, sustainMs: map.layout?.policy.sustainMs ?? 0, nowMs: nowMs)
             if watch.present != present { (watch.present, watch.changedMs) = (present, nowMs) }
             return nowMs >= watch.changedMs + Self.settleMs
         }

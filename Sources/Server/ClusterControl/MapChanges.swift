@@ -66,6 +66,11 @@ package struct MapChanges: Sendable {
                 + "are there, no majority: bring the others back first")
     }
 
+    /// Throws while a shard is down, and names it.
+    func requireAllShards() throws {
+        if let shard = store.downShards.first { throw ServiceError(.conflict, shard.outage) }
+    }
+
     func layout(of map: ClusterMap) -> ShardLayout {
         Planner.layout(of: map, shards: Int(shards.map.nextShard))
     }

@@ -1,6 +1,7 @@
 package import ChatMedia
 package import ChatModel
 package import Replication
+import ShardStore
 
 /// Changes which nodes make up the cluster, and where they stand, as operators ask.
 ///
@@ -17,9 +18,15 @@ package final class Membership: Sendable {
         self.media = media
     }
 
-    /// Adds a node. The nodes find out by themselves, and bring it up to date.
+    /// Adds a node. The nodes find out by themselves, and bring it up to date. A node that is
+    /// still leaving stays instead.
     package func addNode(_ node: ClusterMap.Node, answer: @escaping Answer<Void>) {
         maps.propose(answer) { map in
+            if let place = map.nodes.firstIndex(where: {
+                $0.number == node.number && $0.isLeaving && $0.peerAddress == node.peerAddress
+            }) {
+                return map.nodes[place].isLeaving = false
+            }
             if map.nodes.contains(where: { $0.number == node.number }) {
                 throw ServiceError(
                     .conflict,
@@ -38,10 +45,13 @@ package final class Membership: Sendable {
     package func replaceNode(
         _ node: ClusterMap.Node, site: SiteChange = SiteChange(), answer: @escaping Answer<Void>
     ) {
-        maps.propose(answer, check: moves.check) { map in
+        maps.propose(answer) {
+            if site != SiteChange() { try moves.check($0) }
+        } change: { map in
             let place = try map.place(of: node.number)
             let known = map.nodes[place]
-            let isElsewhere = known.peerAddress != node.peerAddress
+            let isElsewhere = ![known.peerAddress, maps.store.cluster.address(of: node.number)]
+                .contains(node.peerAddress)
             if isElsewhere, maps.isPresent(node.number) {
                 throw ServiceError(
                     .conflict,
@@ -80,7 +90,8 @@ package final class Membership: Sendable {
             {
                 throw ServiceError(
                     .conflict,
-                    "node \(leaving.number) is still leaving: wait until it is gone"
+                    "node \(leaving.number) is still leaving: wait until it is gone, or keep it "
+                        + "with 'magpie admin remove-node --cancel'"
                         + (map.isPlain ? "" : "; 'magpie admin plan' shows what it waits for"))
             }
             guard map.staying != [number] else {
@@ -93,17 +104,30 @@ package final class Membership: Sendable {
     private func checkRemoval(of number: NodeNumber, leadingTo map: ClusterMap) throws {
         try maps.requireMajority(under: map, "without node \(number)")
         guard map.replicaSets.isEmpty else { return try moves.check(map) }
-        // The node may have the only copy of a file.
+        // The map says that all nodes have everything, but they may not have fetched it yet.
+        try maps.requireAllShards()
         let voters = maps.layout(of: map).voters
         guard
-            !maps.isPresent(number)
-                || voters.contains(where: { media.report(of: $0)?.isFilled == true })
+            voters.contains(where: { media.report(of: $0)?.isFilled == true })
+                || !maps.isPresent(number) && haveAllThatCanBeHad(map.staying)
         else {
             throw ServiceError(
                 .conflict,
                 "the other nodes still fetch files: wait until 'magpie admin media status' "
-                    + "shows one that has every file")
+                    + "shows one that has every file"
+                    + (maps.isPresent(number)
+                        ? ""
+                        : ". Node \(number) may have the only copy of some: start it, with an "
+                            + "empty directory if its data is lost"))
         }
+    }
+
+    /// While a node is away, no file counts as lost. If all others run and lack equally many, they
+    /// have fetched all that they have between them.
+    private func haveAllThatCanBeHad(_ nodes: [NodeNumber]) -> Bool {
+        let reports = nodes.map { media.report(of: $0) }
+        return reports.allSatisfy { $0?.isCompared == true }
+            && Set(reports.map { $0?.missingFiles }).count == 1
     }
 
     /// Takes a leaving node off the map, once no group has a replica on it.

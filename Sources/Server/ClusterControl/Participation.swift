@@ -20,12 +20,14 @@ package final class Participation: Sendable {
     private let acceptance: Acceptance
     private let voters: VoterWatch
     private let loadMeter: LoadMeter
+    private let disk: DiskWatch
     private let notice: @Sendable (String) -> Void
     private let secondsLeaving = Atomic(0)
 
     package init(
         shards: Shards, store: ShardStore, meters: NodeMeters, acceptance: Acceptance,
-        voters: VoterWatch, loadMeter: LoadMeter, notice: @escaping @Sendable (String) -> Void
+        voters: VoterWatch, loadMeter: LoadMeter, disk: DiskWatch,
+        notice: @escaping @Sendable (String) -> Void
     ) {
         self.shards = shards
         self.store = store
@@ -33,6 +35,7 @@ package final class Participation: Sendable {
         self.acceptance = acceptance
         self.voters = voters
         self.loadMeter = loadMeter
+        self.disk = disk
         self.notice = notice
     }
 
@@ -51,10 +54,12 @@ package final class Participation: Sendable {
     /// - Parameter isStored: it is from before the start. A node that has left never stores the map
     ///   that says so, since it has no replica by then.
     package func adopt(_ map: ClusterMap, isStored: Bool = false) {
+        let before = cluster.map
         guard cluster.take(map) else { return }
         let nodes = map.nodes.map { "\($0.number)" + ($0.isLeaving ? " (leaving)" : "") }
             .joined(separator: ", ")
         notice("map \(map.epoch) of the cluster: nodes \(nodes)")
+        tellOfMovedNodes(in: map, after: before)
         let own = map.nodes.first { $0.number == cluster.node }
         if own == nil {
             notice("this node, \(cluster.node), was removed from the cluster: stop it")
@@ -69,6 +74,22 @@ package final class Participation: Sendable {
         meters.isOut.store(own == nil, ordering: .relaxed)
         secondsLeaving.store(0, ordering: .relaxed)
         if !cluster.isMember { gossip() }
+    }
+
+    /// Logs each address in which a new map has come to differ from this node's file.
+    private func tellOfMovedNodes(in map: ClusterMap, after before: ClusterMap) {
+        func address(of number: UInt16, in nodes: [ClusterMap.Node]) -> String? {
+            nodes.first { $0.number == number }?.peerAddress
+        }
+        for node in map.nodes where node.peerAddress != address(of: node.number, in: before.nodes) {
+            guard let own = address(of: node.number, in: cluster.configured),
+                own != node.peerAddress
+            else { continue }
+            notice(
+                "this node's file has node \(node.number) at \(own), but the cluster's map at "
+                    + "\(node.peerAddress). Both are tried. Correct the file, or the map with "
+                    + "'magpie admin replace-node'")
+        }
     }
 
     /// Advances leaving and tells the peers how this node is. The node calls it each second.
@@ -97,17 +118,16 @@ package final class Participation: Sendable {
         let isLeaving = !meters.isMember.load(ordering: .relaxed)
         // The others let a node go that is not ready and has no load.
         let shown = isOut ? 0 : isLeaving ? max(loadMeter.load, Gossip.loadMin) : loadMeter.load
-        store.tellPeers(load: shown, isReady: meters.isReady)
+        cluster.note(isFull: !disk.takesAll)
+        store.tellPeers(
+            load: shown, isReady: meters.isReady,
+            keepsBackups: meters.keepsBackups.load(ordering: .relaxed))
     }
 
-    /// Records whether this node reaches the leaders of all shards.
-    package func note(isInTouch: Bool) {
-        meters.isInTouch.store(isInTouch, ordering: .relaxed)
-        notice(
-            isInTouch
-                ? "in touch with the leaders of all shards again"
-                : "no contact with the leaders of some shards: not ready, clients go elsewhere"
-        )
+    /// Records whether this node's health lets it serve, and tells the others at once.
+    package func note(isHealthy: Bool) {
+        meters.isHealthy.store(isHealthy, ordering: .relaxed)
+        gossip()
     }
 
     /// Gives all leaderships away, as far as others can take them, and calls `done`. A graceful

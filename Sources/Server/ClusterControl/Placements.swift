@@ -86,7 +86,7 @@ package final class Placements: Sendable {
         if node != nil { try fileMoves.check(map) }
         let lone = ClusterMap(
             epoch: 1, nodes: [.init(number: cluster.node, peerAddress: "", url: "")])
-        let storage = reports.storage()
+        let (storage, down) = (reports.storage(), store.downShards)
         return ClusterSurvey(
             map: cluster.isAlone ? lone : map,
             layout: maps.layout(of: cluster.isAlone ? lone : map),
@@ -96,9 +96,10 @@ package final class Placements: Sendable {
             },
             fileBytesPerSecond: cluster.layout.policy.moveRate(or: fileBytesPerSecond),
             split: splits.underWay, spread: fileMoves.spread(under: map),
-            rows: RowSurvey(map: map, owners: shards.map, work: work.all),
+            rows: RowSurvey(map: map, owners: shards.map, work: work.all, down: down.map(\.shard)),
             load: fileMoves.loadSurvey,
-            moves: node == nil ? balancer.withLock { $0.moves } : [], nowMs: shards.monotonicMs
+            moves: node == nil ? balancer.withLock { $0.moves } : [], nowMs: shards.monotonicMs,
+            down: down
         ).plan
     }
 

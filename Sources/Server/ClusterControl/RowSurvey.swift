@@ -7,6 +7,8 @@ struct RowSurvey {
     let map: ClusterMap
     let owners: ShardMap
     let work: ClusterWork
+    /// Nobody can fetch the rows of these shards.
+    var down: [ShardID] = []
 
     /// Empty once each node has exactly the rows that the map gives it.
     var steps: [ClusterPlan.Step] {
@@ -42,7 +44,7 @@ struct RowSurvey {
                     action: "node \(node) drops the rows of shard \(shard)",
                     reason: "three other nodes keep them")
             }
-            if own[shard] != nil { return nil }
+            if own[shard] != nil || down.contains(shard) { return nil }
             // The survivor of a shard that is down has its rows, and only waits for a leader.
             if work[shard] == nil, !own.vacant.contains(shard) { return nil }
             let bytes = work[shard]?.tableBytes ?? 0

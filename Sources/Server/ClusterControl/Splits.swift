@@ -84,6 +84,11 @@ package final class Splits: Sendable {
         _ answer: @escaping Answer<Split>, _ plan: @escaping @Sendable (ShardMap) throws -> Split
     ) {
         guard shards.level.splitsShards else { return shards.refuse(answer, .olderNodes) }
+        // A split that waits for a shard would block all others.
+        if let shard = store.downShards.first {
+            return shards.refuse(
+                answer, ServiceError(.conflict, "no shard splits now. \(shard.outage)"))
+        }
         shards.read(.all, for: .node, orRefuse: answer) { queries in
             if let other = try queries.nextSplitStep()?.split {
                 throw ServiceError(

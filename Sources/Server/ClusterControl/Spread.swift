@@ -14,6 +14,10 @@ struct Spread {
     private let freeShards: Int?
     /// One for each shard, without the moves that cannot end.
     private(set) var sets: [ReplicaSet]
+    /// Balance goes by these for the disks that dip; see ``DiskDips``.
+    var formerCapacities: [NodeNumber: UInt64] = [:]
+    /// The nodes that take no writes at present.
+    var closed: Set<NodeNumber> = []
 
     init(
         _ map: ClusterMap, sets: [ReplicaSet], rules: SetRules, stocks: [NodeNumber: StockReport],
@@ -32,16 +36,19 @@ struct Spread {
 
     var planner: SpreadPlanner {
         var capacities: [NodeNumber: UInt64] = [:]
-        for node in stocks.keys { capacities[node] = capacity(of: node) }
+        for node in stocks.keys {
+            capacities[node] = capacity(of: node, forFiles: formerCapacities[node])
+        }
         return SpreadPlanner(
             sets, rules: rules, capacities: capacities, fileBytes: movedBytes, work: work,
-            policy: map.layout?.policy ?? PlacementPolicy(), freeShards: freeShards)
+            policy: map.layout?.policy ?? PlacementPolicy(), freeShards: freeShards,
+            closed: closed.union(formerCapacities.keys))
     }
 
     /// What a node has room for, of all that moves with shards.
-    func capacity(of node: NodeNumber) -> UInt64? {
+    func capacity(of node: NodeNumber, forFiles: UInt64? = nil) -> UInt64? {
         let rows = work?.rowBytes(on: node) ?? 0
-        return stocks[node].map { min($0.capacityBytes, .max - rows) + rows }
+        return stocks[node].map { min(forFiles ?? $0.capacityBytes, .max - rows) + rows }
     }
 
     /// The files of some slots, and their rows if those move too.
@@ -50,8 +57,9 @@ struct Spread {
     }
 
     func hasRoom(on node: NodeNumber, for slots: ClosedRange<Slot>) -> Bool {
-        Double(bytes(on: node) + movedBytes(in: slots))
-            < Double(capacity(of: node) ?? 0) * SpreadPlanner.fillMax
+        !closed.contains(node)
+            && Double(bytes(on: node) + movedBytes(in: slots))
+                < Double(capacity(of: node) ?? 0) * SpreadPlanner.fillMax
     }
 
     /// Whether nobody has the rows of a set to give. Its move must not hold up any other.

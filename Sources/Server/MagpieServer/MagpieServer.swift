@@ -128,7 +128,7 @@ package struct MagpieServer: Sendable {
     ) -> NodeHost {
         let nightly = NightlyBackup(
             node.backups, of: node.configuration, meters: node.meters, configuration.backup, seams,
-            logger)
+            logger, keeper: { [reports = node.reports] in reports.backupKeeper })
         return NodeHost(
             node: node, seams: seams, gateway: gateway, certificate: certificate,
             outsideURL: configuration.outsideURL, nightly: nightly, bots: bots,

@@ -60,7 +60,7 @@ final class NodeHost: GatewayHost {
 
     func metrics() -> String { source.figures.metrics }
 
-    func nodes() -> [NodeView] { source.reports.nodes().filter(\.isReady).map(show) }
+    func nodes() -> [NodeView] { Homes.open(among: source.reports.nodes()).map(show) }
 
     func home(of user: UserID, isSigningIn: Bool) -> NodeView? {
         source.reports.home(of: user, isSigningIn: isSigningIn).map(show)

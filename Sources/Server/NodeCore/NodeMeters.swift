@@ -12,8 +12,10 @@ package final class NodeMeters: Sendable {
     package let incidents = Atomic<UInt64>(0)
     /// True once everything that the log held at the start is applied.
     package let isCaughtUp = Atomic<Bool>(false)
-    /// True while it reaches the leaders of all shards.
-    package let isInTouch = Atomic<Bool>(true)
+    /// True while its nightly backups lie in its own data directory, and succeed.
+    package let keepsBackups: Atomic<Bool> = Atomic(false)
+    /// True while its ``Health`` lets it serve.
+    package let isHealthy = Atomic<Bool>(true)
     /// True while the cluster's map has this node, and not as one that leaves.
     package let isMember = Atomic<Bool>(true)
     /// True once it takes no requests, since its replicas leave their groups or have no part in
@@ -43,7 +45,7 @@ package final class NodeMeters: Sendable {
 
     /// True when the node serves: clients are well advised to come here.
     package var isReady: Bool {
-        isCaughtUp.load(ordering: .acquiring) && isInTouch.load(ordering: .relaxed)
+        isCaughtUp.load(ordering: .acquiring) && isHealthy.load(ordering: .relaxed)
             && isMember.load(ordering: .relaxed) && !isHandingOver.load(ordering: .relaxed)
             && !isHeldBack
     }

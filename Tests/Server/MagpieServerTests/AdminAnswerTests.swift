@@ -45,8 +45,9 @@ private enum JSON: Decodable, Equatable {
     }
 }
 
-/// The expected texts are answers of a 0.3.0 cluster, with shorter lists. Figures that were equal
-/// there differ here, so that two fields cannot be swapped unnoticed.
+/// The expected texts are answers of a 0.3.0 cluster, with shorter lists and the later fields
+/// `state` and `hasAllFiles`. Figures that were equal there differ here, so that two fields
+/// cannot be swapped unnoticed.
 @Suite("The JSON of /status and /admin")
 struct AdminAnswerTests {
     private static let mediaJSON = """
@@ -56,9 +57,11 @@ struct AdminAnswerTests {
         """
     private static let nodesJSON = """
         [{"node":1,"url":"http://127.0.0.1:8081","peer":"127.0.0.1:9081","self":true,\
-        "connected":true,"ready":true,"leaving":false,"load":0.25,"groupsLed":1},\
+        "connected":true,"ready":true,"leaving":false,"load":0.25,"groupsLed":1,\
+        "state":"ready","hasAllFiles":false},\
         {"node":2,"url":"http://127.0.0.1:8082","peer":"127.0.0.1:9082","self":false,\
-        "connected":false,"ready":false,"leaving":true,"load":0.0,"groupsLed":0}]
+        "connected":false,"ready":false,"leaving":true,"load":0.0,"groupsLed":0,\
+        "state":"unreachable, leaving"}]
         """
     private static let shardsJSON = """
         [{"shard":0,"role":"candidate","term":"2","leader":null,"commit":"5","applied":"4",\

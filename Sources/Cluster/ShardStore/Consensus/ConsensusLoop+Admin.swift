@@ -34,6 +34,22 @@ package struct ShardReport: Equatable, Sendable {
     package var learnerLags: [NodeNumber: UInt64] = [:]
     /// Its slots; the meta shard has none.
     package var slots: ClosedRange<Slot>?
+    /// The voters that came back without their data, if it has no majority without them.
+    package var lostVotes: [NodeNumber] = []
+}
+
+extension ShardStore {
+    /// The shards that can decide nothing, because too few of their voters run or have their data.
+    package var downShards: [ShardReport] {
+        if cluster.isAlone { return [] }
+        let (remote, alive) = (owners.remote, cluster.health.alive)
+        return reports.get().filter { report in
+            !report.lostVotes.isEmpty
+                || remote.contains(report.shard) && cluster.sources(of: report.shard).isEmpty
+                || !report.voters.isEmpty
+                    && report.voters.count(where: alive.contains) * 2 <= report.voters.count
+        }
+    }
 }
 
 extension ConsensusLoop {
@@ -62,7 +78,14 @@ extension ConsensusLoop {
     }
 
     /// How all shards stand here.
-    var shardReports: [ShardReport] { replicator.groupIDs.compactMap(report) }
+    var shardReports: [ShardReport] {
+        let health = cluster.health
+        return replicator.groupIDs.compactMap { shard in
+            var own = report(shard)
+            own?.lostVotes = health.lostVotes(in: shard)
+            return own
+        }
+    }
 
     /// A shard without a replica here, as its leader tells of it.
     private func remoteReport(_ shard: GroupID) -> ShardReport {

@@ -14,13 +14,6 @@ struct MembershipState {
     var leaving: [NodeNumber: UInt64] = [:]
 }
 
-/// Whether leaders of all shards are within reach.
-struct Reachability {
-    /// Ticks in a row in which one was not.
-    var ticksWithout: UInt64 = 0
-    var isInTouch = true
-}
-
 /// A graceful stop: leaderships go first.
 struct HandOver {
     let done: @Sendable () -> Void
@@ -48,9 +41,12 @@ extension ConsensusLoop {
                         + "leads no shard until that is put right"
                     : "the clock of this node agrees with the others again")
         }
+        let health = cluster.health
         if replicator.isDiskSlow || isClockOff {
             // A leader with a stalled disk makes every client wait.
-            for (shard, replica) in ledReplicas { _ = moveAway(shard, replica) }
+            for (shard, replica) in ledReplicas {
+                _ = moveAway(shard, replica) { isClockOff || health[$0]?.disk ?? .sound == .sound }
+            }
             return
         }
         finishLeaving()
@@ -61,7 +57,11 @@ extension ConsensusLoop {
                 replica.hasOwnTermCommit, replica.transferTarget == nil
             else { continue }
             if keep(shard, replica) { continue }
-            if moves < StoreLimits.movesMax, moveToPreferred(shard, replica) { moves += 1 }
+            // Nodes beyond a broken link can neither follow this leader nor ask it.
+            if moveAway(shard, replica, to: { health.reachesMore($0) && health.isFitToLead($0) }) {
+                continue
+            }
+            if moves < StoreLimits.movesMax, moveToPreferred(shard, replica, health) { moves += 1 }
         }
     }
 
@@ -139,7 +139,7 @@ extension ConsensusLoop {
     }
 
     /// What a node's replica of a shard is called, when the node is here.
-    private func name(of node: NodeNumber, in shard: GroupID) -> ReplicaID? {
+    func name(of node: NodeNumber, in shard: GroupID) -> ReplicaID? {
         if node == cluster.node { return replicator.replica(of: shard)?.id }
         guard let peer = cluster.peer(node), peer.isConnected, cluster.isUpToDate(node) else {
             return nil
@@ -154,7 +154,9 @@ extension ConsensusLoop {
 
     /// Hands a leadership to the node that should have it, when that node is up to date. While it
     /// is not, any voter of the leader region will do.
-    private func moveToPreferred(_ shard: GroupID, _ replica: Replica) -> Bool {
+    private func moveToPreferred(_ shard: GroupID, _ replica: Replica, _ health: ClusterHealth)
+        -> Bool
+    {
         let (map, layout) = (cluster.map, cluster.layout)
         // Other nodes may have other labels in their files, and would hand the shard back.
         guard map.isPlain || map.layout != nil else { return false }
@@ -166,17 +168,21 @@ extension ConsensusLoop {
             !region.isEmpty && map.site(of: $0).region == region
         }
         for node in [preferred] + (near.contains(cluster.node) ? [] : near)
-        where cluster.shouldLead(node) {
+        where cluster.shouldLead(node) && health.isFitToLead(node) {
             let target = replica.configuration.voters.first { ReplicaName.node(of: $0) == node }
             if let target, isUpToDate(target, replica) { return transfer(shard, to: target) }
         }
         return false
     }
 
-    private func moveAway(_ shard: GroupID, _ replica: Replica) -> Bool {
+    private func moveAway(
+        _ shard: GroupID, _ replica: Replica, to isFit: (NodeNumber) -> Bool = { _ in true }
+    ) -> Bool {
         let targets = replica.configuration.voters.filter {
-            $0 != replica.id && cluster.isReady(ReplicaName.node(of: $0))
+            let node = ReplicaName.node(of: $0)
+            return $0 != replica.id && isFit(node) && cluster.isReady(node)
         }
+        if targets.isEmpty { return false }
         // Two voters that are both to lose their vote would hand the shard back and forth.
         let voters = setVoters(of: shard) ?? cluster.layout.voters
         let wanted = targets.filter { voters.contains(ReplicaName.node(of: $0)) }
@@ -201,21 +207,6 @@ extension ConsensusLoop {
         replicator.groupIDs.filter(replicator.isLeading).compactMap { shard in
             replicator.replica(of: shard).map { (shard, $0) }
         }
-    }
-
-    /// A node that is cut off is no place for clients. One that does not belong is none anyway.
-    func tickReachability() {
-        guard !cluster.isAlone, cluster.isMember, tickCount % StoreLimits.reportTicks == 0
-        else { return }
-        let reachesAll = replicator.groupIDs.allSatisfy {
-            replicator.isLeading($0) || leaderNode(of: $0) != nil || holdings.isDispensable($0)
-        }
-        reachability.ticksWithout =
-            reachesAll ? 0 : reachability.ticksWithout + StoreLimits.reportTicks
-        let isInTouch = reachability.ticksWithout < StoreLimits.outOfTouchTicks
-        guard isInTouch != reachability.isInTouch else { return }
-        reachability.isInTouch = isInTouch
-        events.inTouch(isInTouch)
     }
 
     // MARK: Graceful stop

@@ -276,8 +276,11 @@ extension ConsensusLoop {
         }
         reads.requests = reads.requests.filter { !$0.value.isEmpty }
         let due = reads.deadlines.prefix { $0.tick <= tickCount }
+        let confirmed = Set(
+            due.isEmpty ? [] : reads.shards.values.flatMap(\.confirmed).flatMap(\.reads))
         for item in due {
-            reads.waiting.removeValue(forKey: item.read)?.done(.noQuorum)
+            reads.waiting.removeValue(forKey: item.read)?
+                .done(confirmed.contains(item.read) ? .behind : .noQuorum)
         }
         reads.deadlines.removeFirst(due.count)
         forgetEndedReads()

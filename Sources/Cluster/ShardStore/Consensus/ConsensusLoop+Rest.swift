@@ -29,7 +29,7 @@ extension ConsensusLoop {
     private var isIdle: Bool {
         tickCount >= rest.settledTick && !replicator.isWriting && !router.isHolding
             && reads.waiting.isEmpty && forwarding.parked.isEmpty
-            && pending.values.allSatisfy(\.isEmpty)
+            && pending.values.allSatisfy(\.isEmpty) && watch.isDiskSound
             && replicator.groupIDs.allSatisfy(replicator.isLeading)
     }
 }

@@ -137,7 +137,7 @@ final class ConsensusLoop: @unchecked Sendable {
     var forwarding = Forwarding()
     var reads = PendingReads()
     var membership = MembershipState()
-    var reachability = Reachability()
+    var watch: HealthWatch = HealthWatch()
     var rest: Rest = Rest()
     var handOver: HandOver?
     var encoder = RaftMessageEncoder()
@@ -268,8 +268,8 @@ final class ConsensusLoop: @unchecked Sendable {
         for proposal in detour.release(hasLocalCommands: { !undecidedCommands(of: $0).isEmpty }) {
             gather(proposal)
         }
+        tickHealth()
         tickMembership()
-        tickReachability()
         if tickCount % StoreLimits.reportTicks == 0 { reports.set(shardReports) }
     }
 

@@ -35,6 +35,7 @@ package final class ClusterLinks: Sendable {
         var layout: ShardLayout
         /// The number above those of all shards.
         var shards: Int
+        var health: Health = Health()
         var filled: Set<NodeNumber> = []
         var holdingChanges = 0
         /// The highest by which a shard goes here.
@@ -44,6 +45,8 @@ package final class ClusterLinks: Sendable {
     private let own: PeerHello
     /// True when no other node is configured.
     package let isAlone: Bool
+    /// The nodes as this one's file has them.
+    package let configured: [ClusterMap.Node]
     private let port: PeerPort?
     private let state: Mutex<State>
 
@@ -56,6 +59,7 @@ package final class ClusterLinks: Sendable {
     package init(own: PeerHello, nodes: [ClusterMap.Node], shards: Int, port: PeerPort?) {
         self.own = own
         self.port = port
+        configured = nodes
         isAlone = nodes.count <= 1
         let map = ClusterMap(epoch: 1, nodes: nodes)
         state = Mutex(
@@ -175,9 +179,50 @@ package final class ClusterLinks: Sendable {
             state.layout = Planner.layout(of: map, shards: state.shards)
             return true
         }
-        if isNew { port?.setPeers(map.nodes) }
+        if isNew { port?.setPeers(addresses(under: map)) }
         return isNew
     }
+
+    /// The nodes of a map, and behind them those for which the file has another address. Both are
+    /// tried, because a cluster that has moved as a whole could not agree on a new map otherwise.
+    private func addresses(under map: ClusterMap) -> [ClusterMap.Node] {
+        map.nodes
+            + configured.filter { node in
+                map.nodes.contains {
+                    $0.number == node.number && $0.peerAddress != node.peerAddress
+                }
+            }
+    }
+
+    /// Where a connected node answers; for this node, what its file says.
+    package func address(of node: NodeNumber) -> String? {
+        node == own.node
+            ? configured.first { $0.number == node }?.peerAddress : port?.address(of: node)
+    }
+
+    /// How this node and its peers are.
+    package var health: ClusterHealth {
+        state.withLock { state in
+            let peers = state.peers.filter(\.value.isConnected)
+            var nodes = peers.compactMapValues(\.gossip?.health)
+            nodes[own.node] = state.health
+            nodes[own.node]?.reached = peers.keys.sorted()
+            return ClusterHealth(
+                own: own.node, nodes: nodes, members: state.map.nodes.map(\.number))
+        }
+    }
+
+    /// Takes what the consensus lane has found, which is all but ``Health/isFull``.
+    func note(own health: Health) {
+        state.withLock { state in
+            let isFull = state.health.isFull
+            state.health = health
+            state.health.isFull = isFull
+        }
+    }
+
+    /// See ``Health/isFull``.
+    package func note(isFull: Bool) { state.withLock { $0.health.isFull = isFull } }
 
     /// What is known of a node; nil for a stranger.
     package func peer(_ node: NodeNumber) -> Peer? { state.withLock { $0.peers[node] } }
@@ -225,6 +270,15 @@ package final class ClusterLinks: Sendable {
     package func send(_ bytes: [UInt8], to node: NodeNumber) -> Bool {
         guard let port, peer(node)?.isConnected == true else { return false }
         return port.send(bytes, to: node)
+    }
+
+    /// Sends gossip to every node that is connected, with as much of it as that node can read.
+    func tellAll(_ gossip: Gossip) {
+        var older = gossip
+        older.health = nil
+        for node in connected {
+            _ = send(.gossip(shares(.sturdy, with: node) ? gossip : older), to: node)
+        }
     }
 
     /// Sends a frame to every node that is connected.
@@ -325,7 +379,7 @@ package final class ClusterLinks: Sendable {
     }
 
     func attach(_ take: @escaping @Sendable (PeerEvent) -> Void) throws {
-        try port?.attach(PeerPort.Consumer(hello: own, take: take), peers: map.nodes)
+        try port?.attach(PeerPort.Consumer(hello: own, take: take), peers: addresses(under: map))
     }
 
     /// From now on `take` gets the bulk frames of other nodes; it must return at once.

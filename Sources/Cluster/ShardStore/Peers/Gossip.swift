@@ -15,4 +15,8 @@ package struct Gossip: Equatable, Sendable {
     var wallMs: Milliseconds
     /// Which map of the cluster it goes by.
     var mapEpoch: UInt64
+    /// Nil between nodes of which one does not know level 4.
+    package var health: Health?
+    /// The node's nightly backups lie in its data directory, and succeed. Sent with ``health``.
+    package var keepsBackups: Bool = false
 }

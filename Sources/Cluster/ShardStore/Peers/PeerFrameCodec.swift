@@ -56,6 +56,9 @@ extension PeerFrame {
             writer.write(varint: UInt64(gossip.groupsLed))
             writer.write(varint: gossip.wallMs)
             writer.write(varint: gossip.mapEpoch)
+            guard let health = gossip.health else { break }
+            health.write(to: &writer)
+            writer.write(flag: gossip.keepsBackups)
         case .holdings(let report):
             writer.write(UInt8(20))
             report.write(to: &writer)
@@ -137,19 +140,23 @@ extension PeerFrame {
             case 10:
                 .snapshotRefused(
                     shard: try readShard(&reader), export: try reader.readVarint())
-            case 13:
-                .gossip(
-                    Gossip(
-                        load: Double(min(1_000_000, try reader.readVarint())) / 1_000_000,
-                        isReady: try reader.readFlag(),
-                        groupsLed: try reader.readCount(),
-                        wallMs: try reader.readVarint(), mapEpoch: try reader.readVarint()))
+            case 13: .gossip(try readGossip(&reader))
             case 14: .stateMarks(try readList(&reader, itemBytesMin: 10, readMark))
             case 20: .holdings(try HoldingReport(from: &reader))
             case 15: .map(try ClusterMap(from: &reader))
             default: throw DecodeError.invalid(offset: 0, what: "kind of peer frame")
             }
         }
+    }
+
+    private static func readGossip(_ reader: inout ByteReader) throws -> Gossip {
+        var gossip = Gossip(
+            load: Double(min(1_000_000, try reader.readVarint())) / 1_000_000,
+            isReady: try reader.readFlag(), groupsLed: try reader.readCount(),
+            wallMs: try reader.readVarint(), mapEpoch: try reader.readVarint())
+        if reader.remaining == 0 { return gossip }
+        (gossip.health, gossip.keepsBackups) = (try Health(from: &reader), try reader.readFlag())
+        return gossip
     }
 
     private static func readBatch(_ reader: inout ByteReader) throws -> ForwardedBatch {

@@ -14,10 +14,18 @@ package struct Homes {
 
     package init(among nodes: [NodeReport]) {
         let region = nodes.first(where: \.isSelf)?.site.region
-        let near = nodes.filter { $0.isReady && $0.site.region == region }
-        ready = near.isEmpty ? nodes.filter(\.isReady) : near
+        let open = Self.open(among: nodes)
+        let near = open.filter { $0.site.region == region }
+        ready = near.isEmpty ? open : near
         let mean = ready.map(\.load).reduce(0, +) / Double(max(1, ready.count))
         loadMax = max(Self.loadMin, Self.meanFactor * mean)
+    }
+
+    /// The nodes to which clients are sent: those that take messages, or else all that are ready.
+    package static func open(among nodes: [NodeReport]) -> [NodeReport] {
+        let ready = nodes.filter(\.isReady)
+        let writable = ready.filter { $0.health?.takesWrites != false }
+        return writable.isEmpty ? ready : writable
     }
 
     /// Whether new clients are sent past a node that serves. That never holds for all nodes.

@@ -43,6 +43,8 @@ package struct SpreadPlanner {
     private let rules: SetRules
     private let capacities: [NodeNumber: UInt64]
     private let targets: [NodeNumber]
+    /// These keep what they have, and get nothing more.
+    private let closed: Set<NodeNumber>
     private let fileBytes: (ClosedRange<Slot>) -> UInt64
     private let work: ClusterWork?
     private let policy: PlacementPolicy
@@ -56,8 +58,10 @@ package struct SpreadPlanner {
     package init(
         _ sets: [ReplicaSet], rules: SetRules, capacities: [NodeNumber: UInt64],
         fileBytes: @escaping (ClosedRange<Slot>) -> UInt64, work: ClusterWork? = nil,
-        policy: PlacementPolicy = PlacementPolicy(), freeShards: Int? = nil
+        policy: PlacementPolicy = PlacementPolicy(), freeShards: Int? = nil,
+        closed: Set<NodeNumber> = []
     ) {
+        self.closed = closed
         self.work = work
         self.policy = policy
         self.freeShards = freeShards ?? Int(ShardMap.dataShardsMax) - sets.count
@@ -95,7 +99,7 @@ package struct SpreadPlanner {
         }
         let other = SpreadPlanner(
             finer, rules: rules, capacities: capacities, fileBytes: fileBytes, work: work,
-            policy: policy)
+            policy: policy, closed: closed)
         return other.peakFill < peakFill * Self.splitGain ? first : nil
     }
 
@@ -115,7 +119,7 @@ package struct SpreadPlanner {
     private func targets(for place: Int) -> [NodeNumber] {
         let bytes = Double(fileBytes(sets.slots(at: place)))
         return targets.filter { node in
-            !sets[place].voters.contains(node)
+            !sets[place].voters.contains(node) && !closed.contains(node)
                 && (loads[node]?.bytes ?? 0) + bytes <= capacity(of: node) * Self.fillMax
         }
     }

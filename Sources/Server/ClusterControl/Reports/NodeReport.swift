@@ -1,6 +1,7 @@
 package import ChatMedia
 package import ChatModel
 package import Replication
+package import ShardStore
 
 /// How a node of a cluster is, as its peers and clients see it.
 package struct NodeReport: Equatable, Sendable {
@@ -32,4 +33,36 @@ package struct NodeReport: Equatable, Sendable {
     package var site = Site()
     /// False for a node that is not meant to vote.
     package var isVoter = true
+    /// What it can do; nil while it is away, and for an older release.
+    package var health: Health?
+    /// True when a peer reaches it, although the node that reports does not.
+    package var isReachedByOthers: Bool = false
+    /// Where it answers, which differs from ``peerAddress`` once it has moved.
+    package var reachedAddress: String?
+
+    /// How it is, in a word or two.
+    package var state: String {
+        if !isConnected { return isLeaving ? "unreachable, leaving" : "unreachable" }
+        if isLeaving { return "leaving" }
+        guard let health else { return isReady ? "ready" : "not ready" }
+        if isReady { return health.isFull ? "disk full" : "ready" }
+        return health.disk == .hanging ? "disk hangs" : health.isInTouch ? "not ready" : "cut off"
+    }
+
+    /// What keeps it from doing all that it should, each with a remedy.
+    package var troubles: [String] {
+        var sentences = (health?.missed ?? []).map {
+            "Node \(number) cannot reach node \($0), although others can. Check the network "
+                + "between the two."
+        }
+        if health?.disk == .hanging {
+            sentences.append("The disk of node \(number) takes seconds to sync. Check the disk.")
+        }
+        if health?.isFull == true {
+            sentences.append(
+                "Node \(number) refuses new messages, so its users go to other nodes. "
+                    + "'magpie admin server' there says what it lacks.")
+        }
+        return sentences
+    }
 }

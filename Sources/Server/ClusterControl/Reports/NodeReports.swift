@@ -111,11 +111,15 @@ package final class NodeReports: Sendable {
     /// How all shards stood here half a second ago at most.
     package func shards() -> [ShardReport] { store.reports.get() }
 
-    /// The shards for which neither this node nor any that it reaches answers.
-    package func downShards() -> [ShardReport] {
-        let remote = store.owners.remote
-        return shards().filter {
-            remote.contains($0.shard) && cluster.sources(of: $0.shard).isEmpty
+    /// See ``ShardStore/downShards``.
+    package func downShards() -> [ShardReport] { store.downShards }
+
+    /// The node that makes the nightly backup in this one's stead. Where files are spread, a backup
+    /// in each data directory would put every file on every node again.
+    package var backupKeeper: NodeNumber? {
+        if cluster.map.replicaSets.isEmpty { return nil }
+        return cluster.map.staying.prefix { $0 < cluster.node }.first { node in
+            cluster.peer(node)?.gossip.map { $0.isReady && $0.keepsBackups } == true
         }
     }
 
@@ -123,13 +127,15 @@ package final class NodeReports: Sendable {
 
     /// All nodes of the cluster, ascending; one when it is alone.
     package func nodes() -> [NodeReport] {
+        let health = cluster.health
         if cluster.isAlone {
             return [
                 NodeReport(
                     number: cluster.node, url: publicURL ?? "", peerAddress: "",
                     isSelf: true, isConnected: true,
                     isReady: meters.isReady, load: loadMeter.load,
-                    groupsLed: store.leadership.count, media: media.report)
+                    groupsLed: store.leadership.count, media: media.report,
+                    health: health[cluster.node])
             ]
         }
         let (refusals, voters) = (
@@ -148,7 +154,10 @@ package final class NodeReports: Sendable {
                 groupsLed: isSelf ? store.leadership.count : gossip?.groupsLed ?? 0,
                 refusal: refusals[node.number], media: media.report(of: node.number),
                 discord: discord(with: node.number), site: node.site,
-                isVoter: voters.contains(node.number))
+                isVoter: voters.contains(node.number), health: health[node.number],
+                isReachedByOthers: health.alive.contains(node.number) && !isSelf
+                    && peer?.isConnected != true,
+                reachedAddress: cluster.address(of: node.number))
         }
     }
 
@@ -189,6 +198,7 @@ package final class NodeReports: Sendable {
             return "is no part of the cluster: 'magpie admin add-node' lets it in"
         }
         if own.isLeaving { return "leaves the cluster" }
+        if cluster.health[own.number]?.disk == .hanging { return "waits for its disk" }
         let missing = map.nodes.filter {
             $0.number != own.number && !cluster.isConnected($0.number)
         }

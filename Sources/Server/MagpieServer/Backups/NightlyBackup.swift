@@ -9,7 +9,8 @@ import Platform
 import Synchronization
 
 /// Backs the node up once a day. Each node of a cluster does so in its turn, unless it finds the
-/// day's backup in its place already: so nodes that share a place make one together.
+/// day's backup in its place already: so nodes that share a place make one together. Where
+/// files are spread, only one of the nodes that would use their own data directory backs up.
 final class NightlyBackup: Sendable {
     /// What operators are to know.
     struct Status {
@@ -21,6 +22,8 @@ final class NightlyBackup: Sendable {
         var isOnDataDisk = false
         /// A backup that an operator asked for waits or runs.
         var isWanted = false
+        /// The node that backs up in this one's stead.
+        var keeper: UInt16?
     }
 
     private static let turnMs: Milliseconds = 20 * 60_000
@@ -45,12 +48,17 @@ final class NightlyBackup: Sendable {
     /// A failure counts until the place has a newer backup, whoever makes it.
     private let failure = Mutex<(sentence: String, newest: BackupName?)?>(nil)
     private let isWanted = Atomic(false)
+    private let keeper: @Sendable () -> UInt16?
 
     init(
         _ source: BackupSource, of node: NodeConfiguration, meters: NodeMeters,
-        _ settings: BackupSettings, _ seams: NodeSeams, _ logger: Logger
+        _ settings: BackupSettings, _ seams: NodeSeams, _ logger: Logger,
+        keeper: @escaping @Sendable () -> UInt16?
     ) {
         let place = settings.place(for: node.directory)
+        let isAtHome = place?.liesIn(node.directory) == true
+        meters.keepsBackups.store(isAtHome, ordering: .relaxed)
+        self.keeper = { isAtHome ? keeper() : nil }
         (self.source, self.meters, directory) = (source, meters, node.directory)
         let turn = node.cluster.flatMap { $0.nodes.map(\.number).firstIndex(of: $0.node) }
         delayMs = Milliseconds(turn ?? 0) * Self.turnMs
@@ -79,8 +87,9 @@ final class NightlyBackup: Sendable {
         let (record, failure) = (places.nightlyRecord, failure.withLock { $0 })
         return Status(
             failure: failure?.newest == record?.span?.upperBound ? failure?.sentence : nil,
-            isLacking: record?.isLacking ?? false, isOnDataDisk: places.isOnDataDisk,
-            isWanted: isWanted.load(ordering: .acquiring))
+            isLacking: record?.isLacking == true && keeper() == nil,
+            isOnDataDisk: places.isOnDataDisk,
+            isWanted: isWanted.load(ordering: .acquiring), keeper: keeper())
     }
 
     /// Begins a backup, unless one that was asked for is under way. False when there is no place.
@@ -116,8 +125,15 @@ final class NightlyBackup: Sendable {
             guard day != done, day != tried || monotonicMs >= retryAtMs, meters.isReady else {
                 return wait(for: place, done: done, tried: tried, retryAtMs: retryAtMs)
             }
+            let other = keeper()
+            places.isLeftToOtherNode.store(other != nil, ordering: .relaxed)
+            if let other {
+                logger.notice("the nightly backup is left to node \(other)")
+                note(failure: nil)
+            }
             wait(
-                for: place, done: backUp(to: place, since: day) ? day : nil, tried: day,
+                for: place, done: other != nil || backUp(to: place, since: day) ? day : nil,
+                tried: day,
                 retryAtMs: monotonicMs + Self.retryMs)
         }
     }
@@ -135,7 +151,7 @@ final class NightlyBackup: Sendable {
                 job.isTakingOver = place.liesIn(directory)
                 log(try job.run(in: repository))
             }
-            failure.withLock { $0 = nil }
+            note(failure: nil)
             return true
         } catch let error as BackupError where error.kind == .inUse {
             logger.notice("the nightly backup waits an hour: \(error)")
@@ -183,9 +199,16 @@ final class NightlyBackup: Sendable {
     }
 
     private func fail(_ sentence: String) {
-        let newest = places.nightlyRecord?.span?.upperBound
-        failure.withLock { $0 = (sentence, newest) }
+        note(failure: sentence)
         logger.error("\(sentence)")
+    }
+
+    /// No other node leaves the backup to one that fails at it.
+    private func note(failure sentence: String?) {
+        let newest = places.nightlyRecord?.span?.upperBound
+        failure.withLock { $0 = sentence.map { ($0, newest) } }
+        meters.keepsBackups.store(
+            sentence == nil && place?.liesIn(directory) == true, ordering: .relaxed)
     }
 
     private func ask(_ request: BackupRequest) throws -> [UInt8] {

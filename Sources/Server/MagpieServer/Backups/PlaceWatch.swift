@@ -27,6 +27,8 @@ final class PlaceWatch: Sendable {
     private let clock: any Clock
     private let lane: any Lane
     private let state = Mutex(State())
+    /// Another node makes the nightly backups, so nothing deletes the old ones here.
+    let isLeftToOtherNode: Atomic<Bool> = Atomic(false)
 
     init(
         _ ledger: PlaceLedger, nightly: BackupPlace?, directory: String, kept: Int,
@@ -112,6 +114,9 @@ final class PlaceWatch: Sendable {
         let current = records.first { $0.place == nightly }
         return records.flatMap { record -> [String] in
             guard let span = record.span else { return [] }
+            if record.place == nightly, isLeftToOtherNode.load(ordering: .relaxed) {
+                return [Self.leftWarning(record, span)]
+            }
             if record.place == nightly { return record.warnings + overdueWarning(record, span) }
             // The nightly place may have a second name, as by a mount.
             if span == current?.span { return [] }

@@ -37,7 +37,7 @@ package struct HotSpots: Codable, Sendable {
                 changesPerSecond: $0.changesPerSecond, deliveriesPerSecond: $0.deliveriesPerSecond)
         }
         advice =
-            down.compactMap(ServerOverview.outage)
+            down.map(\.outage)
             + LoadAdvice(report: report, nodes: nodes, relief: relief).all
     }
 }

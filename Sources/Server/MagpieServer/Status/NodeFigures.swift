@@ -33,7 +33,7 @@ struct NodeFigures {
     var presenceRecords = 0
     var relays: [RelayList.Relay] = []
     var bots = BotStatus()
-    var downShards = 0
+    var downShards: [ShardReport] = []
 
     /// `/metrics`, in the Prometheus text format.
     var metrics: String {
@@ -66,7 +66,7 @@ struct NodeFigures {
         lines.count("page_misses_total", "Newest pages looked up in the rows.", pages.misses)
         lines.count("page_shared_total", "Readers that shared another one's look-up.", pages.shared)
         lines.text += ShardStatus.metrics(shards)
-        lines.add("shards_down", "Shards for which no node within reach answers.", downShards)
+        addHealth(to: &lines)
         lines.add("nodes", "Nodes in the cluster.", nodes.count)
         lines.add("presence_records", "Users whose presence this node holds.", presenceRecords)
         lines.add("relays", "Relays that are linked to this node.", relays.count)
@@ -84,6 +84,13 @@ struct NodeFigures {
             hasBackupFailed ? 1 : 0)
         lines.add("ready", "1 when the node serves.", isReady ? 1 : 0)
         return lines.text
+    }
+
+    private func addHealth(to lines: inout MetricLines) {
+        let own = nodes.first(where: \.isSelf)?.health ?? Health()
+        lines.add("shards_down", "Shards that have no majority within reach.", downShards.count)
+        lines.add("disk_hanging", "1 while syncs take seconds.", own.disk == .hanging ? 1 : 0)
+        lines.add("links_broken", "Nodes that others reach, and this one not.", own.missed.count)
     }
 
     /// The names in microseconds were released, so they stay beside those in seconds.

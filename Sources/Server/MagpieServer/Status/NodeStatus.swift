@@ -1,3 +1,4 @@
+import ChatMedia
 import ChatModel
 import ClusterControl
 
@@ -13,7 +14,7 @@ package struct NodeList: Codable, Sendable {
 package struct NodeStatus: Codable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case node, url, peer, connected, ready, leaving, load, groupsLed, refusal, region, zone,
-            role
+            role, state, troubles, movedTo, hasAllFiles
         case isSelf = "self"
     }
 
@@ -42,6 +43,14 @@ package struct NodeStatus: Codable, Sendable {
     package let zone: String?
     /// `standby` or `learner` for a node that is not meant to vote.
     package let role: String?
+    /// How the node is, in a word or two. Releases before 0.5.0 tell neither this nor what follows.
+    package let state: String?
+    /// What keeps the node from doing all that it should, if anything does.
+    package let troubles: [String]?
+    /// Where the node answers other nodes, if that differs from ``peer``.
+    package let movedTo: String?
+    /// Whether the node has every file that it is to keep.
+    package let hasAllFiles: Bool?
 
     /// Only the operator sees the addresses between nodes, and why a channel was refused.
     init(_ report: NodeReport, forOperator: Bool) {
@@ -58,5 +67,9 @@ package struct NodeStatus: Codable, Sendable {
         region = report.site.region.isEmpty ? nil : report.site.region
         zone = report.site.zone.isEmpty ? nil : report.site.zone
         role = report.site.isStandby ? "standby" : report.isVoter ? nil : "learner"
+        state = report.state
+        troubles = report.troubles.isEmpty ? nil : report.troubles
+        movedTo = forOperator && report.reachedAddress != peer ? report.reachedAddress : nil
+        hasAllFiles = report.media?.isFilled
     }
 }

@@ -44,9 +44,8 @@ struct ServerOverview {
 
     /// Each says what is wrong and what to do; the most urgent come first.
     var warnings: [String] {
-        let urgent =
-            [diskWarning, corruptionWarning, lostFilesWarning] + downShards.map(Self.outage)
-            + nodes.map(Self.warning)
+        let cluster: [String] = downShards.map(\.outage) + nodes.flatMap(warnings)
+        let urgent = [diskWarning, corruptionWarning, lostFilesWarning] + cluster
         let rest = [certificateWarning, providerWarning, registrationWarning, backupWarning]
         let others = (rest + [backupPlaceWarning]).compactMap(\.self) + placeWarnings
         let first: [String] = disk.folderWarnings + urgent.compactMap(\.self)
@@ -83,18 +82,19 @@ struct ServerOverview {
             + "Use 'magpie-dump blob restore' with a backup, or erase the messages that show them."
     }
 
-    static func outage(of shard: ShardReport) -> String? {
-        let voters = shard.voters.map(\.description).joined(separator: ", ")
-        return "Shard \(shard.shard) is down, so its conversations cannot be read or written. It "
-            + "needs two of the nodes \(voters)."
-    }
-
-    private static func warning(about node: NodeReport) -> String? {
-        if let discord = node.discord { return discord }
-        guard !node.isReady, !node.isLeaving else { return nil }
-        return node.isConnected
-            ? "Node \(node.number) is not ready. If this lasts, read its log."
-            : "Node \(node.number) cannot be reached. Start it, or check its network."
+    private func warnings(about node: NodeReport) -> [String] {
+        if let discord = node.discord { return [discord] }
+        // The node's own disk has a warning that says more.
+        var node = node
+        if node.isSelf { node.health?.isFull = false }
+        guard node.troubles.isEmpty, !node.isReady, !node.isReachedByOthers,
+            !node.isLeaving || !node.isConnected && !downShards.isEmpty
+        else { return node.troubles }
+        return [
+            node.isConnected
+                ? "Node \(node.number) is not ready. If this lasts, read its log."
+                : "Node \(node.number) cannot be reached. Start it, or check its network."
+        ]
     }
 
     /// Renewal is due when a third of the lifetime is left, so a quarter means that it fails.
@@ -119,6 +119,7 @@ struct ServerOverview {
 
     private var backupWarning: String? {
         if let failure = nightly?.failure { return failure }
+        if nightly?.keeper != nil { return nil }
         let remedy =
             nightly == nil
             ? "Nightly backups are off: switch them on, or run 'magpie backup'."

@@ -38,6 +38,8 @@ package struct ServerStatus: Codable, Sendable {
     package let nodes: [NodeStatus]?
     /// All shards; none while the node starts.
     package let shards: [ShardStatus]?
+    /// A sentence for each shard that is down, if any is.
+    package let outages: [String]?
 
     init(_ figures: NodeFigures, forOperator: Bool) {
         let storage = figures.storage
@@ -62,5 +64,6 @@ package struct ServerStatus: Codable, Sendable {
         groupsLed = figures.groupsLed
         nodes = figures.nodes.map { NodeStatus($0, forOperator: forOperator) }
         shards = ShardList(figures.shards).shards
+        outages = figures.downShards.isEmpty ? nil : figures.downShards.map(\.outage)
     }
 }

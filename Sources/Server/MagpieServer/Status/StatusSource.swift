@@ -45,7 +45,7 @@ struct StatusSource: Sendable {
             relays: gateway.relays.relays,
             bots: BotStatus(
                 report: botEvents.report, requests: bots?.service?.requests ?? ([:], [:])),
-            downShards: reports.downShards().count)
+            downShards: reports.downShards())
     }
 
     func overview() async -> ServerOverview {

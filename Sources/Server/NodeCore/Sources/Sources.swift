@@ -53,11 +53,15 @@ package final class Sources: @unchecked Sendable {
             choices[shard] = nil
             down.remove(shard)
         }
+        let health = cluster.health
         for shard in remote.sorted() {
             let choice = choices[shard] ?? Choice(orphanedMs: nowMs)
             choices[shard] = choice
             let all = cluster.sources(of: shard).filter { nowMs >= choice.avoided[$0] ?? 0 }
-            let fit = all.contains(where: cluster.isReady) ? all.filter(cluster.isReady) : all
+            let ready = all.filter(cluster.isReady)
+            let fit =
+                [ready.filter { health[$0]?.takesWrites != false }, ready].first { !$0.isEmpty }
+                ?? all
             if let node = choice.node, fit.contains(node) { continue }
             unsubscribe(shard)
             if let node = nearest(among: fit, for: shard) { subscribe(shard, at: node) }
@@ -215,10 +219,14 @@ package final class Sources: @unchecked Sendable {
     func tick() {
         steer()
         for link in orderedLinks {
+            let node = link.end.node
             link.end.tick(patience: SourceLimits.silentSecondsMax)
             link.giveUp(before: nowMs - min(nowMs, SourceLimits.callMsMax), with: .overloaded)
-            if link.isIdle, !choices.values.contains(where: { $0.node == link.end.node }) {
-                close(link.end.node)
+            // What waits at a hanging disk would hold up the commands behind it.
+            if !choices.values.contains(where: { $0.node == node }),
+                link.isIdle || store.cluster.health[node]?.disk == .hanging
+            {
+                close(node)
             }
         }
         let orphans = choices.filter {

@@ -33,11 +33,20 @@ struct Admin: AsyncParsableCommand {
     /// How the cluster is, in a few lines.
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "How the cluster is, in a few lines.")
+            abstract: "How the cluster is, in a few lines.",
+            discussion: """
+                Examples:
+                  magpie admin status
+                  magpie admin status --check || echo "the cluster needs help"
+                """)
         @OptionGroup var target: Target
+        @Flag(help: "Exit with 1 unless all nodes are sound and all shards have a leader.")
+        var check: Bool = false
 
         func run() async throws {
-            try target.print(ServerStatus.self, await target.access.find().ask("/status"))
+            let body = try await target.access.find().ask("/status")
+            try target.print(ServerStatus.self, body)
+            if check, let fault = try ServerStatus(body: body).fault { throw CommandFailure(fault) }
         }
     }
 
@@ -105,6 +114,18 @@ extension ServerStatus: ShownAnswer {
         return [first] + table(of: nodes) + summary(of: shards) + lack
     }
 
+    /// The first thing that is wrong with the cluster, or nil.
+    fileprivate var fault: String? {
+        guard let nodes, let shards else { return OperatorAccess.remedy }
+        if let sentence = outages?.first ?? nodes.compactMap(\.troubles?.first).first {
+            return sentence
+        }
+        if let node = nodes.first(where: { !$0.ready && !$0.leaving }) {
+            return "node \(node.node) is \(node.connected ? "not ready" : "unreachable")"
+        }
+        return shards.first { $0.leader == nil }.map { "shard \($0.shard) has no leader" }
+    }
+
     private func summary(of shards: [ShardStatus]) -> [String] {
         let reached = (nodes ?? []).filter(\.connected).map(\.node)
         let down = shards.filter {
@@ -119,6 +140,7 @@ extension ServerStatus: ShownAnswer {
                 + down.map { "shard \($0.shard) needs two of the nodes \(list($0.voters))" }
                 + ["start them, or see 'magpie recover --help' if they are lost for good"]
         }
+        if let outages { return outages }
         let leaderless = shards.filter { $0.leader == nil }.map(\.shard)
         let leaders =
             leaderless.isEmpty
@@ -173,19 +195,21 @@ extension ShardList: ShownAnswer {
 }
 
 private func table(of nodes: [NodeStatus]) -> [String] {
-    var lines = ["node  state         leads  load  url"]
+    let width = max(14, (nodes.compactMap(\.state?.count).max() ?? 0) + 2)
+    var lines = ["node  \(column("state", width))leads  load  url"]
     for node in nodes {
         let state =
-            !node.connected
-            ? "unreachable" : node.leaving ? "leaving" : node.ready ? "ready" : "starting"
+            node.state
+            ?? (!node.connected
+                ? "unreachable" : node.leaving ? "leaving" : node.ready ? "ready" : "not ready")
         let labels: [String] = [
             node.region.map { "region " + $0 }, node.zone.map { "zone " + $0 }, node.role,
         ].compactMap(\.self)
         let site = labels.isEmpty ? "" : "  (\(labels.joined(separator: ", ")))"
         lines.append(
-            column("\(node.node)", 6) + column(state, 14) + column("\(node.groupsLed)", 7)
+            column("\(node.node)", 6) + column(state, width) + column("\(node.groupsLed)", 7)
                 + column("\(Int(node.load * 100)) %", 6) + node.url + site)
-        if let refusal = node.refusal { lines.append("      \(refusal)") }
+        lines += ([node.refusal].compactMap(\.self) + (node.troubles ?? [])).map { "      \($0)" }
     }
     return lines
 }

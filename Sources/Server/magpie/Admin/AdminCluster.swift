@@ -95,18 +95,22 @@ extension Admin {
                 Its replicas leave their groups; then it is no peer any more. If it lives, let it \
                 run until status does not show it, and stop it then. One node at a time; refused \
                 where the others would have no majority, all still fetch files, or have no room \
-                for its files.
+                for its files. Until it is gone, --cancel takes the removal back.
 
-                Example:
+                Examples:
                   magpie admin remove-node --node 4
+                  magpie admin remove-node --node 4 --cancel
                 """)
         @OptionGroup var target: Target
         @Option(help: "The node's number.") var node: UInt16
+        @Flag(help: "Keep a node that is still leaving.") var cancel: Bool = false
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
             let (leaving, others) = try await target.find(node: node)
-            let left = others.count { !$0.leaving }
+            if cancel { return try keeping(leaving) }
+            let staying = others.filter { !$0.leaving }
+            let unfilled = staying.count { !$0.connected || $0.hasAllFiles == false }
             let state = leaving.connected ? "runs" : "cannot be reached"
             let (who, policy) = (
                 "Node \(node) at \(leaving.url), which \(state),", try await policy()
@@ -119,7 +123,9 @@ extension Admin {
                 ]
                 : [
                     "\(who) gives up its copy of all data.",
-                    "Copies stay on \(counted(left, "node")).",
+                    "Copies stay on \(counted(staying.count - unfilled, "node"))"
+                        + (unfilled == 0
+                            ? "." : "; \(unfilled) more are away or still fetch files."),
                 ]
             if policy?.spreadsFiles == true {
                 // The server refuses this plan if the node's files fit nowhere.
@@ -138,6 +144,20 @@ extension Admin {
                 })
         }
 
+        /// A node that is added while it leaves stays.
+        private func keeping(_ leaving: NodeStatus) throws -> Destruction {
+            guard leaving.leaving else { throw CommandFailure("node \(node) is not leaving") }
+            return Destruction(
+                losses: [], question: "Keep node \(node)?", unattended: .proceeds,
+                keepsOutputClean: true,
+                perform: {
+                    try await target.change(
+                        .addNode(
+                            number: node, peer: leaving.peer, url: leaving.url, site: SiteChange()),
+                        saying: "node \(node) stays; see: magpie admin status")
+                })
+        }
+
         /// Earlier releases have no plan.
         private func policy() async throws -> PlacementPolicy? {
             let answer = try await target.access.find().answer(.plan(without: nil))
@@ -152,7 +172,8 @@ extension Admin {
             discussion: """
                 The new machine starts with an empty data directory and the same number; this \
                 tells the others where it is now. When only the disk was lost and the addresses \
-                are the same, nothing need be said: start the node with an empty directory.
+                are the same, nothing need be said: start the node with an empty directory. For a \
+                node that has moved with its data, this stores the addresses that the files name.
 
                 Example:
                   magpie admin replace-node --node 2 --peer db9:9080 --node-url https://db9:8080
@@ -170,12 +191,12 @@ extension Admin {
             if let other = others.first(where: { $0.peer == peer }) {
                 throw CommandFailure("\(peer) is the address of node \(other.node): check --peer")
             }
-            guard old.peer == peer || !old.connected else {
+            guard [old.peer, old.movedTo].contains(peer) || !old.connected else {
                 throw CommandFailure(
                     "node \(node) is alive at \(old.peer): stop it before another takes its place")
             }
             let line =
-                "Node \(node) is no longer looked for at \(old.peer) and \(old.url). "
+                "After this, node \(node) is no longer looked for at \(old.peer) and \(old.url). "
                 + "\(counted(others.count(where: \.connected), "other node")) can fill a new one."
             return Destruction(
                 losses: [line], question: "Replace node \(node)?", unattended: .proceeds,

@@ -65,7 +65,8 @@ extension ClusterPlan: ShownAnswer {
         ]
         let parts = [
             summary,
-            ["voter  should lead shards"] + Set(voters + files.flatMap(\.nodes)).sorted().map(line),
+            [(files.isEmpty ? "voter" : "node ") + "  should lead shards"]
+                + Set(voters + files.flatMap(\.nodes)).sorted().map(line),
             fileLines, risks,
             steps.isEmpty ? ["Nothing is left to do."] : ["Still to happen:"] + stepLines,
         ]
