@@ -42,6 +42,7 @@ package enum Invariant: String, Sendable, Codable, CaseIterable {
     case presence = "nobody with a live socket is shown offline"
     case relays = "an event crosses a link once, in order, and only for entitled sockets"
     case liveness = "liveness: a majority finishes everything"
+    case progress = "progress: one sick node or link costs at most that part"
     case start = "a node starts on what a crash left"
     case replay = "one seed, one course of events"
 }

@@ -216,6 +216,7 @@ package final class SimulationRun {
         stopHolders()
         silenceSources()
         if world.verdict.violation == nil { deposeLeader() }
+        if world.verdict.violation == nil { serveBesideSickPart() }
         if world.verdict.violation == nil { checkRelay() }
         if world.verdict.violation == nil { restartOwnerOfPresence() }
         if world.verdict.violation == nil { promoteEmptyNode() }

@@ -6,6 +6,7 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case election = "a leader was elected"
     case leaderLost = "a leader stepped down"
     case leaderOvertaken = "a new leader acknowledged while senders waited for the old one"
+    case servedBesideSickPart = "nodes served beside a sick disk or link"
     case powerCut = "power was cut"
     case powerCutAll = "power was cut on all nodes at once"
     case killed = "a process was killed"
