@@ -1,6 +1,7 @@
 """A cluster whose nodes have labels, and whose configuration files change as the manual says."""
 
 import json
+import os
 import re
 import secrets
 import shutil
@@ -41,7 +42,9 @@ class ZoneNode(Node):
         file.write_text(json.dumps(self.settings))
         with self.log.open("ab") as log:
             command = [str(self.program), "serve", "--config", str(file)]
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                command, stdout=log, stderr=log, env=os.environ | self.variables
+            )
 
     def stop(self) -> None:
         """As systemctl stop."""
