@@ -176,12 +176,10 @@ final class NodeBuilder {
     // MARK: The cluster and its operators
 
     private lazy var maps = MapChanges(shards: shards, store: store)
-    private lazy var fileMoves = FileMoves(
-        maps: maps, splits: splits, media: media, work: work, notice: notice)
-    lazy var membership = Membership(maps: maps, media: media, moves: fileMoves)
+    lazy var membership = Membership(maps: maps, media: media, placements: placements)
     lazy var splits = Splits(shards: shards, store: store, work: work, notice: notice)
     lazy var placements = Placements(
-        maps: maps, splits: splits, fileMoves: fileMoves, store: store, reports: reports,
+        maps: maps, splits: splits, media: media, store: store, reports: reports,
         work: work,
         configuration: configuration,
         notice: notice)

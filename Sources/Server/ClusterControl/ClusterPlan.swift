@@ -1,9 +1,18 @@
 package import ChatModel
+import ShardStore
 
 /// `GET /admin/plan`: where a cluster is heading, why, and what it survives once it is there.
 package struct ClusterPlan: Codable, Sendable {
     /// One thing that is still to happen.
     package struct Step: Codable, Sendable {
+        private enum CodingKeys: String, CodingKey { case action, reason, bytes, seconds, percent }
+
+        /// What a step of ``SetSteps`` is about.
+        enum Subject {
+            case move(ShardID, ReplicaSet.Move)
+            case split, firstSets
+        }
+
         /// What happens.
         package let action: String
         /// Why it does, or what it waits for.
@@ -14,6 +23,9 @@ package struct ClusterPlan: Codable, Sendable {
         package var seconds: UInt64 = 0
         /// How much of a move is done; nil until it has begun.
         package var percent: Int?
+        var subject: Subject?
+        /// Set while the step is due.
+        var order: Controller.Order?
     }
 
     /// Where the files of one shard are.

@@ -31,12 +31,8 @@ package struct MapChanges: Sendable {
         if map.isPlain { return map }
         guard shards.level.hasZones else { throw ServiceError.olderNodes }
         map.layout = map.layout ?? present
-        // A node that is away and never got its vote has no claim to it.
-        let voting = Set(store.reports.get().flatMap(\.voters))
-        map.layout?.voters.removeAll { !isPresent($0) && !voting.contains($0) }
-        let planner = Planner(map, absent: Set(map.staying.filter { !isPresent($0) }))
-        if let objection = planner.objection { throw ServiceError(.invalidArgument, objection) }
-        map.layout = planner.layout(shards: Int(shards.map.nextShard))
+        map.layout = try map.replanned(
+            shards: store.reports.get(), count: shards.map.nextShard, isPresent: isPresent)
         return map
     }
 
@@ -79,6 +75,19 @@ package struct MapChanges: Sendable {
 }
 
 extension ClusterMap {
+    /// The layout with voters and leaders to match. Throws if its policy cannot be met.
+    func replanned(shards: [ShardReport], count: UInt32, isPresent: (UInt16) -> Bool) throws
+        -> ShardLayout
+    {
+        var map = self
+        // A node that is away and never got its vote has no claim to it.
+        let voting = Set(shards.flatMap(\.voters))
+        map.layout?.voters.removeAll { !isPresent($0) && !voting.contains($0) }
+        let planner = Planner(map, absent: Set(staying.filter { !isPresent($0) }))
+        if let objection = planner.objection { throw ServiceError(.invalidArgument, objection) }
+        return planner.layout(shards: Int(count))
+    }
+
     /// The index of a node that stays; throws for any other number.
     func place(of number: UInt16) throws -> Int {
         guard let place = nodes.firstIndex(where: { $0.number == number && !$0.isLeaving }) else {

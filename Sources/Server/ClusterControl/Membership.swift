@@ -10,10 +10,10 @@ import ShardStore
 package final class Membership: Sendable {
     private let maps: MapChanges
     private let media: MediaKeeper
-    private let moves: FileMoves
+    private let placements: Placements
 
-    package init(maps: MapChanges, media: MediaKeeper, moves: FileMoves) {
-        self.moves = moves
+    package init(maps: MapChanges, media: MediaKeeper, placements: Placements) {
+        self.placements = placements
         self.maps = maps
         self.media = media
     }
@@ -46,7 +46,7 @@ package final class Membership: Sendable {
         _ node: ClusterMap.Node, site: SiteChange = SiteChange(), answer: @escaping Answer<Void>
     ) {
         maps.propose(answer) {
-            if site != SiteChange() { try moves.check($0) }
+            if site != SiteChange() { try placements.fileGuard.check($0) }
         } change: { map in
             let place = try map.place(of: node.number)
             let known = map.nodes[place]
@@ -68,7 +68,7 @@ package final class Membership: Sendable {
     {
         maps.propose(answer) {
             try maps.requireMajority(under: $0)
-            try moves.check($0)
+            try placements.fileGuard.check($0)
         } change: { map in
             let place = try map.place(of: number)
             map.nodes[place].site = site.applied(to: map.nodes[place].site)
@@ -103,7 +103,7 @@ package final class Membership: Sendable {
 
     private func checkRemoval(of number: NodeNumber, leadingTo map: ClusterMap) throws {
         try maps.requireMajority(under: map, "without node \(number)")
-        guard map.replicaSets.isEmpty else { return try moves.check(map) }
+        guard map.replicaSets.isEmpty else { return try placements.fileGuard.check(map) }
         // The map says that all nodes have everything, but they may not have fetched it yet.
         try maps.requireAllShards()
         let voters = maps.layout(of: map).voters
@@ -133,7 +133,7 @@ package final class Membership: Sendable {
     /// Takes a leaving node off the map, once no group has a replica on it.
     package func finishLeaving(_ number: NodeNumber) {
         maps.propose({ _ in }) { map in
-            guard !moves.needs(number, under: map) else {
+            guard !placements.fileGuard.needs(number, under: map) else {
                 throw ServiceError(.conflict, "node \(number) still keeps files")
             }
             map.nodes.removeAll { $0.number == number && $0.isLeaving }

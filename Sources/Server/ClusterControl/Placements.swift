@@ -1,34 +1,34 @@
 import ChatEngine
-import ChatMedia
+package import ChatMedia
 package import ChatModel
 package import NodeCore
 package import Replication
 package import ShardStore
 import Synchronization
 
-/// Keeps the layout in the cluster's map: as operators ask, and as ``Balancer`` advises.
+/// Keeps the layout in the cluster's map: as operators ask, and as the ``Controller`` orders.
 package final class Placements: Sendable {
     private let maps: MapChanges
     private let splits: Splits
-    private let fileMoves: FileMoves
+    private let media: MediaKeeper
     private let store: ShardStore
     private let reports: NodeReports
     private let work: WorkReports
     private let fileBytesPerSecond: UInt64
     private let notice: @Sendable (String) -> Void
-    private let balancer = Mutex(Balancer())
+    private let controller: Mutex<Controller> = Mutex(Controller())
     /// This node's site by its configuration, until it has been compared with the map's.
     private let configuredSite: Mutex<Site?>
 
     package init(
-        maps: MapChanges, splits: Splits, fileMoves: FileMoves, store: ShardStore,
+        maps: MapChanges, splits: Splits, media: MediaKeeper, store: ShardStore,
         reports: NodeReports, work: WorkReports,
         configuration: NodeConfiguration,
         notice: @escaping @Sendable (String) -> Void
     ) {
         self.maps = maps
         self.splits = splits
-        self.fileMoves = fileMoves
+        self.media = media
         self.store = store
         self.reports = reports
         self.work = work
@@ -76,66 +76,125 @@ package final class Placements: Sendable {
 
     /// What is left to do under the present map, or would be without a node.
     package func plan(without node: NodeNumber?) throws -> ClusterPlan {
-        let map =
-            try node.map { node in
-                try maps.preview { map in
-                    let place = try map.place(of: node)
-                    map.nodes[place].isLeaving = true
-                }
-            } ?? cluster.map
-        if node != nil { try fileMoves.check(map) }
-        let lone = ClusterMap(
-            epoch: 1, nodes: [.init(number: cluster.node, peerAddress: "", url: "")])
-        let (storage, down) = (reports.storage(), store.downShards)
-        return ClusterSurvey(
-            map: cluster.isAlone ? lone : map,
-            layout: maps.layout(of: cluster.isAlone ? lone : map),
-            nodes: reports.nodes(), shards: reports.shards(),
-            rowBytes: storage.levels.reduce(UInt64(storage.memtableBytes)) {
-                $0 + UInt64($1.bytes)
-            },
-            fileBytesPerSecond: cluster.layout.policy.moveRate(or: fileBytesPerSecond),
-            split: splits.underWay, spread: fileMoves.spread(under: map),
-            rows: RowSurvey(map: map, owners: shards.map, work: work.all, down: down.map(\.shard)),
-            load: fileMoves.loadSurvey,
-            moves: node == nil ? balancer.withLock { $0.moves } : [], nowMs: shards.monotonicMs,
-            down: down
-        ).plan
+        var view = view
+        if let node {
+            view.map = try maps.preview { map in
+                let place = try map.place(of: node)
+                map.nodes[place].isLeaving = true
+            }
+            try fileGuard.check(view.map)
+        }
+        let storage = reports.storage()
+        view.rowBytes = storage.levels.reduce(UInt64(storage.memtableBytes)) { $0 + $1.bytes }
+        if splits.followsSizes { view.largeShard = splits.largeShard }
+        return controller.withLock { $0 }.plan(view)
     }
 
     /// What is done for busy nodes, or why nothing can be. Nil while every node has every shard.
-    package var relief: [String]? { cluster.map.hasLearners ? nil : fileMoves.loadSurvey.advice }
+    package var relief: [String]? {
+        cluster.map.hasLearners ? nil : controller.withLock { $0 }.load(in: view).advice
+    }
 
-    /// Every node follows the load each second, so that a new leader of the meta shard can go on.
+    var fileGuard: FileGuard { FileGuard(controller: controller.withLock { $0 }, view: view) }
+
+    /// All but the figures that take a look at the tables.
+    private var view: ClusterView {
+        let lone = ClusterMap(
+            epoch: 1, nodes: [.init(number: cluster.node, peerAddress: "", url: "")])
+        let owners = shards.map
+        let sources = owners.dataShards.map {
+            ($0, cluster.sources(of: $0) + (shards.isLocal($0) ? [cluster.node] : []))
+        }
+        return ClusterView(
+            map: cluster.isAlone ? lone : cluster.map, owners: owners, nowMs: shards.monotonicMs,
+            isLeader: shards.leads(ShardMap.meta), nodes: reports.nodes(), shards: reports.shards(),
+            down: store.downShards, rates: reports.commandRates(), stocks: media.stocks,
+            sizes: media.sizes, work: work.all, sources: Dictionary(uniqueKeysWithValues: sources),
+            split: splits.underWay,
+            fileBytesPerSecond: cluster.layout.policy.moveRate(or: fileBytesPerSecond))
+    }
+
+    // MARK: Each second
+
+    /// Lets the controller observe. The leader of the meta shard then carries out its orders.
     package func tick() {
         guard shards.isCaughtUp else { return }
-        let map = cluster.map
-        if let site = configuredSite.withLock({ $0.take() }), site != Site(),
-            site != map.site(of: cluster.node)
-        {
-            notice(
-                "this node's file says \(Self.words(site)), but the cluster's map says "
-                    + "\(Self.words(map.site(of: cluster.node))). The map counts: change it with "
-                    + "'magpie admin label-node'")
-        }
-        fileMoves.tick()
-        if map.isPlain { return }
-        let loads = Dictionary(
-            uniqueKeysWithValues: reports.nodes().filter(\.isReady).map { ($0.number, $0.load) })
-        let rates = reports.commandRates()
-        let move = balancer.withLock {
-            $0.step(map, loads: loads, rates: rates, nowMs: shards.monotonicMs)
-        }
+        var view = view
+        let map = view.map
+        compareSite(with: map)
+        var next = controller.withLock { $0 }
+        next.observe(view)
+        controller.withLock { [next] in $0 = next }
+        // The leader goes by the tables of other nodes for the shards that it lacks.
+        let isMeasuring = (view.isLeader || !map.hasLearners) && splits.beginSizeCheck()
         // Any node stores its file's labels, since the leader's file may have none. After a restore
         // that waits until most voters are back: the files may still need correcting.
-        if map.layout == nil { return changeLayout({ _ in }) { _ in } }
-        guard shards.leads(ShardMap.meta) else { return }
-        if cluster.layout.leaders.count < rates.count { return changeLayout({ _ in }) { _ in } }
-        guard let move else { return }
-        notice("shard \(move.shard) goes to node \(move.node), which is less busy")
-        changeLayout({ _ in }) { layout in
-            if !layout.leaders[move.shard].isPinned { layout.leaders[move.shard].node = move.node }
+        if !map.isPlain, map.layout == nil { changeLayout({ _ in }) { _ in } }
+        guard view.isLeader else { return }
+        if isMeasuring { view.largeShard = splits.largeShard }
+        let due = next.plan(view).steps.filter { $0.order != nil }
+        // Of two maps with one epoch, or two splits, the second would be refused.
+        if let step = due.first(where: \.isSplit) { carryOut(step, under: map) }
+        if let step = due.first(where: { !$0.isSplit }) {
+            carryOut(step, under: map)
+        } else if let layout = map.layout, layout.leaders.count < view.rates.count {
+            changeLayout({ _ in }) { _ in }
         }
+    }
+
+    /// Whatever is refused is ordered again with the next tick, if it is still due then.
+    private func carryOut(_ step: ClusterPlan.Step, under map: ClusterMap) {
+        let told: Answer<Split> = { [notice] in
+            if case .success = $0 { notice("\(step.action): \(step.reason)") }
+        }
+        switch step.order {
+        case nil: break
+        case .split(let shard, let slot):
+            splits.split(shard, at: UInt64(slot.rawValue), answer: told)
+        case .partAccounts(let shard): splits.splitByKind(shard, answer: told)
+        case .storeSets(let sets):
+            let news = sets.filter { !map.replicaSets.contains($0) }.map(Self.words)
+            propose(after: map, telling: news) { $0.sets = sets }
+        case .takeVotes(let lost):
+            propose(after: map, telling: []) { $0.voters.removeAll(where: lost.contains) }
+        case .lead(let shard, let node):
+            notice("shard \(shard) goes to node \(node), which is less busy")
+            changeLayout({ _ in }) { layout in
+                if !layout.leaders[shard].isPinned { layout.leaders[shard].node = node }
+            }
+        }
+    }
+
+    private func propose(
+        after planned: ClusterMap, telling news: [String], _ change: (inout ShardLayout) -> Void
+    ) {
+        maps.propose { [notice] result in
+            if case .success = result { for sentence in news { notice(sentence) } }
+        } change: { map in
+            guard map.epoch == planned.epoch, var layout = map.layout else {
+                throw ServiceError(.conflict, "the map has changed")
+            }
+            change(&layout)
+            map.layout = layout
+        }
+    }
+
+    private func compareSite(with map: ClusterMap) {
+        guard let site = configuredSite.withLock({ $0.take() }), site != Site(),
+            site != map.site(of: cluster.node)
+        else { return }
+        notice(
+            "this node's file says \(Self.words(site)), but the cluster's map says "
+                + "\(Self.words(map.site(of: cluster.node))). The map counts: change it with "
+                + "'magpie admin label-node'")
+    }
+
+    private static func words(_ set: ReplicaSet) -> String {
+        let move = set.move.map {
+            "; node \($0.target) fetches them to relieve \($0.source)"
+                + (set.relieved.contains($0.source) ? ", which is too busy" : "")
+        }
+        return "the files of shard \(set.shard) are on the nodes \(set.voters)" + (move ?? "")
     }
 
     private static func words(_ site: Site) -> String {
@@ -149,11 +208,20 @@ package final class Placements: Sendable {
         maps.propose(answer) {
             try maps.requireMajority(under: $0)
             try splits.check($0)
-            try fileMoves.check($0)
+            try fileGuard.check($0)
         } change: { map in
             var layout = map.layout ?? cluster.layout
             try change(&layout)
             map.layout = layout
+        }
+    }
+}
+
+extension ClusterPlan.Step {
+    fileprivate var isSplit: Bool {
+        switch order {
+        case .split, .partAccounts: true
+        default: false
         }
     }
 }

@@ -6,7 +6,7 @@ import Platform
 package import ShardStore
 import Synchronization
 
-/// Divides shards: when an operator asks, and in a cluster when one grows above the policy's size.
+/// Divides shards, when an operator asks or the ``Controller`` orders it.
 ///
 /// One split runs at a time. Any node can reserve it, and the leader of the meta shard then
 /// proposes its steps. Only the rows say how far it is, so another leader goes on after a crash.
@@ -39,14 +39,6 @@ package final class Splits: Sendable {
         let map = shards.map
         return map.splits.first { !$0.isFinished }
             ?? work.all.nodes.values.flatMap(\.splits).first { $0.child == map.nextShard }
-    }
-
-    /// A shard that must give its accounts away before its learners can go.
-    var mixedShard: ShardID? {
-        let map = shards.map
-        if store.cluster.map.hasLearners || map.freeShards == 0 { return nil }
-        let mixed = map.mixedShards
-        return mixed.first { map.slots(of: $0).flatMap(move) == nil } ?? mixed.first
     }
 
     /// Throws if the accounts could not get their own shards, as a map demands.
@@ -169,8 +161,6 @@ package final class Splits: Sendable {
 
     /// The node calls it each second.
     package func tick() {
-        // The leader goes by the tables of other nodes for the shards that it lacks.
-        if !store.cluster.map.hasLearners, !shards.leads(ShardMap.meta) { _ = beginSizeCheck() }
         guard shards.isCaughtUp, shards.level.splitsShards, shards.leads(ShardMap.meta),
             !isWorking.exchange(true, ordering: .acquiring)
         else { return }
@@ -186,10 +176,7 @@ package final class Splits: Sendable {
         shards.read(.any, for: .node, orRefuse: rest) {
             try $0.nextSplitStep()
         } then: { [self] next in
-            guard let (step, split) = next else {
-                guard let shard = mixedShard else { return splitLargeShard() }
-                return splitByKind(shard) { [self] _ in rest() }
-            }
+            guard let (step, split) = next else { return rest() }
             let propose: @Sendable (Split.Step, Int) -> Void = { [self] step, cutsLeft in
                 shards.propose(.split(step, split), orRefuse: rest) { [self] _ in
                     guard step == .finish else { return advance(cutsLeft: cutsLeft) }
@@ -215,22 +202,24 @@ package final class Splits: Sendable {
         }
     }
 
-    /// Returns whether it is time to look at the sizes.
-    private func beginSizeCheck() -> Bool {
-        let (policy, map) = (store.cluster.layout.policy, shards.map)
-        guard !shards.isAlone, !policy.isPaused, map.nextShard <= ShardMap.dataShardsMax,
+    // MARK: Sizes
+
+    /// Whether shards split by their size at present.
+    var followsSizes: Bool {
+        !shards.isAlone && shards.level.splitsShards && !store.cluster.layout.policy.isPaused
+            && shards.map.nextShard <= ShardMap.dataShardsMax
+    }
+
+    /// Returns whether it is time to look at the sizes. It is called each second.
+    func beginSizeCheck() -> Bool {
+        guard followsSizes,
             ticks.add(1, ordering: .relaxed).newValue.isMultiple(of: Self.sizeCheckTicks)
         else { return false }
         // Only tables are measured, and a memtable may be larger than a small limit.
-        if store.tree.memtableBytes > policy.shardBytes / 2 {
+        if store.tree.memtableBytes > store.cluster.layout.policy.shardBytes / 2 {
             _ = store.run { [store] in store.cut() }
         }
         return true
-    }
-
-    private func splitLargeShard() {
-        guard beginSizeCheck(), let (shard, slot) = largeShard else { return rest() }
-        split(shard, at: UInt64(slot.rawValue)) { [self] _ in rest() }
     }
 
     /// The first shard above the policy's size that can be split now, and its middle.

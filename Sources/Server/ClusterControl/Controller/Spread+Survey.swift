@@ -11,7 +11,9 @@ extension Spread {
     }
 
     /// The moves under way, then all that is planned, then the copies that are left to drop.
-    func steps(of planner: SpreadPlanner, bytesPerSecond: UInt64) -> [ClusterPlan.Step] {
+    func steps(
+        of planner: SpreadPlanner, split: (shard: ShardID, slot: Slot)?, bytesPerSecond: UInt64
+    ) -> [ClusterPlan.Step] {
         func step(_ move: ReplicaSet.Move, at place: Int, left: UInt64, _ note: String)
             -> ClusterPlan.Step
         {
@@ -20,7 +22,7 @@ extension Spread {
                     "shard \(sets[place].shard) moves from node \(move.source) "
                     + "to node \(move.target)",
                 reason: reason(for: move, of: sets[place]) + note, bytes: left,
-                seconds: left / max(1, bytesPerSecond))
+                seconds: left / max(1, bytesPerSecond), subject: .move(sets[place].shard, move))
         }
         var steps: [ClusterPlan.Step] = sets.enumerated().compactMap { place, set in
             guard let move = set.move else { return nil }
@@ -37,7 +39,6 @@ extension Spread {
             return running
         }
         let paused = map.layout?.policy.isPaused == true ? "; paused" : ""
-        let split = planner.usefulSplit
         for planned in planner.steps where planned.isRepair || split == nil {
             steps.append(
                 step(
@@ -49,11 +50,12 @@ extension Spread {
             steps.append(
                 ClusterPlan.Step(
                     action: "shard \(split.shard) splits",
-                    reason: "its parts can then move to emptier disks" + paused))
+                    reason: "its parts can then move to emptier disks" + paused, subject: .split))
         } else if map.replicaSets.isEmpty {
             steps.append(
                 ClusterPlan.Step(
-                    action: "each shard gets three nodes", reason: "the placement asks for it"))
+                    action: "each shard gets three nodes", reason: "the placement asks for it",
+                    subject: .firstSets))
         }
         let absent = rules.fitNodes.filter { node in
             stocks[node] == nil && map.replicaSets.contains { $0.voters.contains(node) }

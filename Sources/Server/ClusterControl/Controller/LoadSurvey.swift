@@ -6,6 +6,8 @@ struct LoadSurvey {
     let map: ClusterMap
     let findings: [LoadPlanner.Finding]
     let nowMs: Milliseconds
+    /// The remedy that is due, with its order unless something else comes first.
+    var due: (remedy: LoadPlanner.Remedy, order: Controller.Order?)?
 
     var steps: [ClusterPlan.Step] { findings.compactMap(step) }
 
@@ -48,7 +50,8 @@ struct LoadSurvey {
         return ClusterPlan.Step(
             action: "shard \(remedy.shard) \(change) to node \(remedy.move.target)",
             reason: "node \(state(finding)), and would gain \(percent(remedy.gain))\(wait)",
-            seconds: (remedy.dueMs - min(remedy.dueMs, nowMs)) / 1_000)
+            seconds: (remedy.dueMs - min(remedy.dueMs, nowMs)) / 1_000,
+            order: due?.remedy == remedy ? due?.order : nil)
     }
 
     private func limit(in finding: LoadPlanner.Finding) -> String? {

@@ -6,28 +6,33 @@ import ShardStore
 struct ClusterSurvey {
     private typealias Step = ClusterPlan.Step
 
-    let map: ClusterMap
-    let layout: ShardLayout
-    let nodes: [NodeReport]
-    let shards: [ShardReport]
-    let rowBytes: UInt64
-    let fileBytesPerSecond: UInt64
-    let split: Split?
-    let spread: Spread?
-    let rows: RowSurvey
-    let load: LoadSurvey
-    let moves: [Balancer.Move]
-    let nowMs: Milliseconds
-    var down: [ShardReport] = []
+    private let view: ClusterView
+    private let layout: ShardLayout
+    private let sets: SetSteps?
+    private let load: LoadSurvey
+    private let moves: [Balancer.Move]
+    private let dueMove: Balancer.Move?
+
+    init(
+        view: ClusterView, sets: SetSteps?, load: LoadSurvey, moves: [Balancer.Move],
+        dueMove: Balancer.Move?
+    ) {
+        (self.view, layout, self.sets, self.load) = (view, view.layout, sets, load)
+        (self.moves, self.dueMove) = (moves, dueMove)
+    }
+
+    private var map: ClusterMap { view.map }
+    private var nodes: [NodeReport] { view.nodes }
+    private var shards: [ShardReport] { view.shards }
+    private var rows: RowSurvey { RowSurvey(view: view) }
 
     var plan: ClusterPlan {
-        let planner = spread?.planner
+        let (spread, planner, down) = (sets?.spread, sets?.planner, view.down)
         let allVoters =
             [voters]
             + (planner?.sets ?? []).map { set in map.nodes.filter { set.voters.contains($0.number) }
             }
-        let fileSteps =
-            planner.flatMap { spread?.steps(of: $0, bytesPerSecond: fileBytesPerSecond) } ?? []
+        let fileSteps = sets?.steps ?? []
         let shortfalls = planner.flatMap { spread?.shortfalls(after: $0) } ?? []
         let restoreRisks: [String] = spread?.restoreRisks ?? []
         let survived = FailureDomain.allCases.filter { allVoters.allSatisfy($0.isSurvived) }.map(
@@ -51,7 +56,9 @@ struct ClusterSurvey {
             risks: Array(risks.joined()),
             steps: Array(
                 [
-                    splitSteps.filter { step in !fileSteps.contains { $0.action == step.action } },
+                    splitSteps.filter { step in
+                        step.order != nil || !fileSteps.contains { $0.action == step.action }
+                    },
                     arrivals, load.steps, fileSteps, rowSteps, handOvers,
                     map.nodes.compactMap(departure),
                     moves.map(step),
@@ -138,7 +145,7 @@ struct ClusterSurvey {
         guard lacksVote || lacksRows || media?.isFilled == false else { return nil }
         let files =
             media?.isCompared == true ? media?.missingBytes ?? 0 : allFiles - (media?.bytes ?? 0)
-        let rows = lacksRows ? rowBytes : 0
+        let rows = lacksRows ? view.rowBytes : 0
         let purpose =
             lacksVote
             ? "the placement needs its vote" : "it still lacks rows or files"
@@ -146,7 +153,8 @@ struct ClusterSurvey {
             action: lacksVote ? "node \(number) catches up and votes" : "node \(number) catches up",
             reason: purpose + (report?.isConnected == true ? "" : "; it is not connected yet"),
             bytes: rows + files,
-            seconds: rows / StoreLimits.snapshotBytesPerSecond + files / max(1, fileBytesPerSecond))
+            seconds: rows / StoreLimits.snapshotBytesPerSecond + files
+                / max(1, view.fileBytesPerSecond))
     }
 
     private func departure(of node: ClusterMap.Node) -> Step? {
@@ -163,7 +171,14 @@ struct ClusterSurvey {
     }
 
     private var splitSteps: [Step] {
-        guard let split, map.hasLearners || !split.isByKind else { return [] }
+        if view.split == nil, view.mixedShard == nil, let (shard, slot) = view.largeShard {
+            let reason = "it has over \(layout.policy.shardBytes / 1_000_000) MB of rows"
+            return [
+                Step(
+                    action: "shard \(shard) splits", reason: reason, order: .split(shard, at: slot))
+            ]
+        }
+        guard let split = view.split, map.hasLearners || !split.isByKind else { return [] }
         return [
             Step(
                 action: "shard \(split.parent) splits",
@@ -192,6 +207,7 @@ struct ClusterSurvey {
         Step(
             action: "node \(move.node) leads shard \(move.shard)",
             reason: "it is less busy than the leader, if that lasts",
-            seconds: (move.dueMs - min(move.dueMs, nowMs)) / 1_000)
+            seconds: (move.dueMs - min(move.dueMs, view.nowMs)) / 1_000,
+            order: move == dueMove ? .lead(shard: move.shard, move.node) : nil)
     }
 }

@@ -4,18 +4,20 @@ import ShardStore
 
 /// The part of `magpie admin plan` that is about which nodes have the rows of which shards.
 struct RowSurvey {
-    let map: ClusterMap
-    let owners: ShardMap
-    let work: ClusterWork
-    /// Nobody can fetch the rows of these shards.
-    var down: [ShardID] = []
+    let view: ClusterView
+
+    private var map: ClusterMap { view.map }
+    private var owners: ShardMap { view.owners }
+    private var work: ClusterWork { view.work }
 
     /// Empty once each node has exactly the rows that the map gives it.
     var steps: [ClusterPlan.Step] {
         if map.hasLearners { return map.staying.flatMap(changes) }
+        let next = view.split == nil ? view.mixedShard : nil
         let partings = owners.mixedShards.map {
             ClusterPlan.Step(
-                action: "the accounts part from shard \($0)", reason: "they stay on all nodes")
+                action: "the accounts part from shard \($0)", reason: "they stay on all nodes",
+                order: $0 == next ? .partAccounts($0) : nil)
         }
         let silences = work.silent.map {
             ClusterPlan.Step(action: "shard \($0) reports its size", reason: "moves wait for that")
@@ -44,7 +46,7 @@ struct RowSurvey {
                     action: "node \(node) drops the rows of shard \(shard)",
                     reason: "three other nodes keep them")
             }
-            if own[shard] != nil || down.contains(shard) { return nil }
+            if own[shard] != nil || view.down.contains(where: { $0.shard == shard }) { return nil }
             // The survivor of a shard that is down has its rows, and only waits for a leader.
             if work[shard] == nil, !own.vacant.contains(shard) { return nil }
             let bytes = work[shard]?.tableBytes ?? 0
