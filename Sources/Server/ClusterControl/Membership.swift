@@ -107,10 +107,7 @@ package final class Membership: Sendable {
         // The map says that all nodes have everything, but they may not have fetched it yet.
         try maps.requireAllShards()
         let voters = maps.layout(of: map).voters
-        guard
-            voters.contains(where: { media.report(of: $0)?.isFilled == true })
-                || !maps.isPresent(number) && haveAllThatCanBeHad(map.staying)
-        else {
+        guard voters.contains(where: { media.report(of: $0)?.isFilled == true }) else {
             throw ServiceError(
                 .conflict,
                 "the other nodes still fetch files: wait until 'magpie admin media status' "
@@ -120,14 +117,6 @@ package final class Membership: Sendable {
                         : ". Node \(number) may have the only copy of some: start it, with an "
                             + "empty directory if its data is lost"))
         }
-    }
-
-    /// While a node is away, no file counts as lost. If all others run and lack equally many, they
-    /// have fetched all that they have between them.
-    private func haveAllThatCanBeHad(_ nodes: [NodeNumber]) -> Bool {
-        let reports = nodes.map { media.report(of: $0) }
-        return reports.allSatisfy { $0?.isCompared == true }
-            && Set(reports.map { $0?.missingFiles }).count == 1
     }
 
     /// Takes a leaving node off the map, once no group has a replica on it.
