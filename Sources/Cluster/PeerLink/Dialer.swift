@@ -46,7 +46,7 @@ final class Dialer {
                 node,
                 "the address \"\(PeerRules.forPeople(address))\" of node \(node) is not HOST:PORT: "
                     + "correct it in this node's configuration")
-            return
+            return dialLater()
         }
         isConnecting = true
         ClientBootstrap(group: loop.eventLoop)
