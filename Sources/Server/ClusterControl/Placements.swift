@@ -87,7 +87,7 @@ package final class Placements: Sendable {
         let storage = reports.storage()
         view.rowBytes = storage.levels.reduce(UInt64(storage.memtableBytes)) { $0 + $1.bytes }
         if splits.followsSizes { view.largeShard = splits.largeShard }
-        return controller.withLock { $0 }.plan(view)
+        return controller.withLock { $0 }.plan(view, isPreview: node != nil)
     }
 
     /// What is done for busy nodes, or why nothing can be. Nil while every node has every shard.
@@ -126,7 +126,9 @@ package final class Placements: Sendable {
         next.observe(view)
         controller.withLock { [next] in $0 = next }
         // The leader goes by the tables of other nodes for the shards that it lacks.
-        let isMeasuring = (view.isLeader || !map.hasLearners) && splits.beginSizeCheck()
+        let mayMeasure =
+            view.isLeader ? view.split == nil && view.mixedShard == nil : !map.hasLearners
+        let isMeasuring = mayMeasure && splits.beginSizeCheck()
         // Any node stores its file's labels, since the leader's file may have none. After a restore
         // that waits until most voters are back: the files may still need correcting.
         if !map.isPlain, map.layout == nil { changeLayout({ _ in }) { _ in } }

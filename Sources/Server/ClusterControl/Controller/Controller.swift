@@ -57,8 +57,9 @@ struct Controller {
             map, loads: Dictionary(uniqueKeysWithValues: loads), rates: view.rates, nowMs: nowMs)
     }
 
-    /// What is left to do under the view's map.
-    func plan(_ view: ClusterView) -> ClusterPlan {
+    /// What is left to do under the view's map. Under the preview of another map, the present
+    /// load says nothing of leaders.
+    func plan(_ view: ClusterView, isPreview: Bool = false) -> ClusterPlan {
         let sets = spread(in: view, under: view.map).map { spread in
             SetSteps(
                 view, spread, isSettled: view.nowMs >= alive.sinceMs + Self.settleMs,
@@ -66,7 +67,7 @@ struct Controller {
         }
         return ClusterSurvey(
             view: view, sets: sets, load: load(in: view, order: sets?.relief),
-            moves: balancer.moves, dueMove: dueLeader
+            moves: isPreview ? [] : balancer.moves, dueMove: dueLeader
         ).plan
     }
 
