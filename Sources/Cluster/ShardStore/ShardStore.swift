@@ -345,11 +345,11 @@ package final class ShardStore: Sendable {
     }
 
     /// Tells the other nodes how this one is.
-    package func tellPeers(load: Double, isReady: Bool, keepsBackups: Bool) {
+    package func tellPeers(load: Double, isReady: Bool, backupDuty: BackupDuty) {
         let gossip = Gossip(
             load: load, isReady: isReady && !cluster.isClockOff, groupsLed: leadership.count,
             wallMs: clock.wallMilliseconds(), mapEpoch: cluster.epoch,
-            health: cluster.health[cluster.node], keepsBackups: keepsBackups)
+            health: cluster.health[cluster.node], backupDuty: backupDuty)
         cluster.tellAll(gossip)
     }
 

@@ -121,7 +121,7 @@ package final class Participation: Sendable {
         cluster.note(isFull: !disk.takesAll)
         store.tellPeers(
             load: shown, isReady: meters.isReady,
-            keepsBackups: meters.keepsBackups.load(ordering: .relaxed))
+            backupDuty: meters.backupDuty.withLock { $0 })
     }
 
     /// Records whether this node's health lets it serve, and tells the others at once.

@@ -1,3 +1,4 @@
+package import ShardStore
 package import Synchronization
 
 /// What a node counts. Written by its lanes, read by anyone.
@@ -12,8 +13,8 @@ package final class NodeMeters: Sendable {
     package let incidents = Atomic<UInt64>(0)
     /// True once everything that the log held at the start is applied.
     package let isCaughtUp = Atomic<Bool>(false)
-    /// True while its nightly backups lie in its own data directory, and succeed.
-    package let keepsBackups: Atomic<Bool> = Atomic(false)
+    /// What other nodes are told of its nightly backup.
+    package let backupDuty: Mutex<BackupDuty> = Mutex(.declined)
     /// True while its ``Health`` lets it serve.
     package let isHealthy = Atomic<Bool>(true)
     /// True while the cluster's map has this node, and not as one that leaves.

@@ -76,7 +76,7 @@ struct HealthTests {
         gossip.health = health(reaching: 2, 3, disk: .hanging)
         gossip.health?.missed = [4]
         gossip.health?.lostVotes = [Health.LostVotes(shard: 7, nodes: [2, 3])]
-        gossip.keepsBackups = true
+        gossip.backupDuty = .pending
         let bytes = PeerFrame.gossip(gossip).encoded()
         #expect(bytes == [13, 0, 1, 2, 3, 4, 2, 0, 1, 2, 2, 3, 1, 4, 1, 7, 2, 2, 3, 1])
         #expect(try PeerFrame.decode(bytes) == .gossip(gossip))

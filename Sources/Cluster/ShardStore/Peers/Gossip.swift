@@ -17,6 +17,15 @@ package struct Gossip: Equatable, Sendable {
     var mapEpoch: UInt64
     /// Nil between nodes of which one does not know level 4.
     package var health: Health?
-    /// The node's nightly backups lie in its data directory, and succeed. Sent with ``health``.
-    package var keepsBackups: Bool = false
+    /// It travels only with ``health``.
+    package var backupDuty: BackupDuty = .declined
+}
+
+/// Whether a node backs the cluster up into its own data directory, so that others need not.
+package enum BackupDuty: UInt8, Sendable {
+    /// It backs up elsewhere or not at all, or has failed at it.
+    case declined
+    /// It is making the day's backup, or would if no node before it did.
+    case pending
+    case done
 }

@@ -58,7 +58,7 @@ extension PeerFrame {
             writer.write(varint: gossip.mapEpoch)
             guard let health = gossip.health else { break }
             health.write(to: &writer)
-            writer.write(flag: gossip.keepsBackups)
+            writer.write(gossip.backupDuty.rawValue)
         case .holdings(let report):
             writer.write(UInt8(20))
             report.write(to: &writer)
@@ -155,7 +155,11 @@ extension PeerFrame {
             isReady: try reader.readFlag(), groupsLed: try reader.readCount(),
             wallMs: try reader.readVarint(), mapEpoch: try reader.readVarint())
         if reader.remaining == 0 { return gossip }
-        (gossip.health, gossip.keepsBackups) = (try Health(from: &reader), try reader.readFlag())
+        gossip.health = try Health(from: &reader)
+        guard let duty = BackupDuty(rawValue: try reader.readByte()) else {
+            throw DecodeError.invalid(offset: reader.offset - 1, what: "duty of backups")
+        }
+        gossip.backupDuty = duty
         return gossip
     }
 

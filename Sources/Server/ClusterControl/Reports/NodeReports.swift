@@ -116,11 +116,15 @@ package final class NodeReports: Sendable {
 
     /// The node that makes the nightly backup in this one's stead. Where files are spread, a backup
     /// in each data directory would put every file on every node again.
-    package var backupKeeper: NodeNumber? {
+    package var backupKeeper: (node: NodeNumber, isDone: Bool)? {
         if cluster.map.replicaSets.isEmpty { return nil }
-        return cluster.map.staying.prefix { $0 < cluster.node }.first { node in
-            cluster.peer(node)?.gossip.map { $0.isReady && $0.keepsBackups } == true
+        let duties = cluster.map.staying.prefix { $0 < cluster.node }.compactMap { node in
+            cluster.peer(node)?.gossip.flatMap { gossip in
+                gossip.isReady && gossip.backupDuty != .declined
+                    ? (node: node, isDone: gossip.backupDuty == .done) : nil
+            }
         }
+        return duties.first(where: \.isDone) ?? duties.first
     }
 
     // MARK: The cluster

@@ -6,6 +6,7 @@ import Logging
 import NodeCore
 import NodeFeatures
 import Platform
+import ShardStore
 import Synchronization
 
 /// Backs the node up once a day. Each node of a cluster does so in its turn, unless it finds the
@@ -48,16 +49,16 @@ final class NightlyBackup: Sendable {
     /// A failure counts until the place has a newer backup, whoever makes it.
     private let failure = Mutex<(sentence: String, newest: BackupName?)?>(nil)
     private let isWanted = Atomic(false)
-    private let keeper: @Sendable () -> UInt16?
+    private let keeper: @Sendable () -> (node: UInt16, isDone: Bool)?
 
     init(
         _ source: BackupSource, of node: NodeConfiguration, meters: NodeMeters,
         _ settings: BackupSettings, _ seams: NodeSeams, _ logger: Logger,
-        keeper: @escaping @Sendable () -> UInt16?
+        keeper: @escaping @Sendable () -> (node: UInt16, isDone: Bool)?
     ) {
         let place = settings.place(for: node.directory)
         let isAtHome = place?.liesIn(node.directory) == true
-        meters.keepsBackups.store(isAtHome, ordering: .relaxed)
+        meters.backupDuty.withLock { $0 = isAtHome ? .pending : .declined }
         self.keeper = { isAtHome ? keeper() : nil }
         (self.source, self.meters, directory) = (source, meters, node.directory)
         let turn = node.cluster.flatMap { $0.nodes.map(\.number).firstIndex(of: $0.node) }
@@ -89,7 +90,7 @@ final class NightlyBackup: Sendable {
             failure: failure?.newest == record?.span?.upperBound ? failure?.sentence : nil,
             isLacking: record?.isLacking == true && keeper() == nil,
             isOnDataDisk: places.isOnDataDisk,
-            isWanted: isWanted.load(ordering: .acquiring), keeper: keeper())
+            isWanted: isWanted.load(ordering: .acquiring), keeper: keeper()?.node)
     }
 
     /// Begins a backup, unless one that was asked for is under way. False when there is no place.
@@ -125,17 +126,30 @@ final class NightlyBackup: Sendable {
             guard day != done, day != tried || monotonicMs >= retryAtMs, meters.isReady else {
                 return wait(for: place, done: done, tried: tried, retryAtMs: retryAtMs)
             }
-            let other = keeper()
-            places.isLeftToOtherNode.store(other != nil, ordering: .relaxed)
-            if let other {
-                logger.notice("the nightly backup is left to node \(other)")
-                note(failure: nil)
-            }
             wait(
-                for: place, done: other != nil || backUp(to: place, since: day) ? day : nil,
-                tried: day,
+                for: place, done: takeTurn(at: place, on: day) ? day : nil, tried: day,
                 retryAtMs: monotonicMs + Self.retryMs)
         }
+    }
+
+    /// Returns true once the day has its backup, here or on the node that keeps them.
+    private func takeTurn(at place: BackupPlace, on day: Milliseconds) -> Bool {
+        let other = keeper()
+        places.isLeftToOtherNode.store(other != nil, ordering: .relaxed)
+        if let other {
+            logger.notice("the nightly backup is left to node \(other.node)")
+            failure.withLock { $0 = nil }
+            note(.pending)
+            return other.isDone
+        }
+        if failure.withLock({ $0 == nil }) { note(.pending) }
+        let isDone = backUp(to: place, since: day)
+        note(isDone ? .done : .declined)
+        return isDone
+    }
+
+    private func note(_ duty: BackupDuty) {
+        if place?.liesIn(directory) == true { meters.backupDuty.withLock { $0 = duty } }
     }
 
     private func backUp(to place: BackupPlace, since dayMs: Milliseconds) -> Bool {
@@ -151,7 +165,7 @@ final class NightlyBackup: Sendable {
                 job.isTakingOver = place.liesIn(directory)
                 log(try job.run(in: repository))
             }
-            note(failure: nil)
+            failure.withLock { $0 = nil }
             return true
         } catch let error as BackupError where error.kind == .inUse {
             logger.notice("the nightly backup waits an hour: \(error)")
@@ -199,16 +213,9 @@ final class NightlyBackup: Sendable {
     }
 
     private func fail(_ sentence: String) {
-        note(failure: sentence)
-        logger.error("\(sentence)")
-    }
-
-    /// No other node leaves the backup to one that fails at it.
-    private func note(failure sentence: String?) {
         let newest = places.nightlyRecord?.span?.upperBound
-        failure.withLock { $0 = sentence.map { ($0, newest) } }
-        meters.keepsBackups.store(
-            sentence == nil && place?.liesIn(directory) == true, ordering: .relaxed)
+        failure.withLock { $0 = (sentence, newest) }
+        logger.error("\(sentence)")
     }
 
     private func ask(_ request: BackupRequest) throws -> [UInt8] {
