@@ -212,7 +212,11 @@ def test_the_other_methods(operator: Caller) -> None:
     assert errors == [None, "already_reacted", "no_reaction", "invalid_name"]
     assert bot.api("chat.postMessage", channel=scene.channel)["error"] == "no_text"
     assert bot.api("users.info", user="U" + "0" * 32)["error"] == "user_not_found"
-    assert user in [one["id"] for one in bot.api("users.list", limit=1000)["members"]]
+    page = bot.api("users.list", limit=1000)
+    while user not in [one["id"] for one in page["members"]]:
+        cursor = page["response_metadata"]["next_cursor"]
+        assert cursor, "the user is on no page"
+        page = bot.api("users.list", limit=1000, cursor=cursor)
     assert operator.site.call("GET", "/api/auth.test").json()["error"] == "not_authed"
     assert operator.site.call("GET", f"/api/auth.test?token={bot.token}").json()["ok"]
 
