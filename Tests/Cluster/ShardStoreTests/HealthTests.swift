@@ -69,6 +69,15 @@ struct HealthTests {
         #expect(!between.isFitToLead(1) && !between.reachesMore(1))
     }
 
+    @Test("No leadership goes to a node to which another cannot send")
+    func oneWayLink() {
+        var nodes: [NodeNumber: Health] = [
+            1: health(reaching: 3), 2: health(reaching: 1, 3), 3: health(reaching: 1, 2),
+        ]
+        nodes[1]?.missed = [2]
+        #expect(!ClusterHealth(own: 3, nodes: nodes, members: [1, 2, 3]).isFitToLead(2))
+    }
+
     @Test("Gossip carries the health, and is as released without it")
     func frames() throws {
         var gossip = Gossip(load: 0, isReady: true, groupsLed: 2, wallMs: 3, mapEpoch: 4)

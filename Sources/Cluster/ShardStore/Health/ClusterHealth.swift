@@ -25,7 +25,12 @@ package struct ClusterHealth: Sendable {
     /// Whether a leadership would be no worse off on a peer than here.
     func isFitToLead(_ node: NodeNumber) -> Bool {
         guard let theirs = nodes[node] else { return true }
-        return theirs.disk == .sound && unreached(by: node).count <= unreached(by: own).count
+        return theirs.disk == .sound && brokenLinks(of: node) <= brokenLinks(of: own)
+    }
+
+    /// A follower that cannot send to its leader is as lost as one that hears nothing from it.
+    private func brokenLinks(of node: NodeNumber) -> Int {
+        Set(unreached(by: node)).union(nodes.filter { $1.missed.contains(node) }.keys).count
     }
 
     /// Whether a peer reaches more of the running nodes than this node has for some time.
