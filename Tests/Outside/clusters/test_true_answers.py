@@ -3,11 +3,12 @@
 import os
 import re
 import shutil
+import uuid
 
 import pytest
 from keeping import Chat, access, admin, await_log, begin, hasten
 from nodes import Nodes
-from people import PASSWORD
+from people import PASSWORD, Site
 from rooms import Member
 from servers import wait_until
 from test_splits import found, split
@@ -51,6 +52,47 @@ def test_a_deletion_that_took_effect_is_not_called_refused(zones, outage):
     assert "refused:" not in asked.log.read_text()
     zones.start()
     wait_until(lambda: not ben.hits("below"), "the message is erased", 60)
+
+
+def test_a_rate_limit_amid_the_changes_of_a_group_is_no_refusal(serve):
+    ada = Member(Site(serve().url))
+    path = f"/v1/conversations/{ada.group()}"
+
+    def is_cut_short():
+        before, word = ada.get(path)["title"], uuid.uuid4().hex
+        status = ada.status("PATCH", path, {"title": word, "description": word})
+        assert (status == 429) == (ada.get(path)["title"] == before), status
+        return status == 504
+
+    ada.change("PATCH", path, {"title": "Birds"})
+    wait_until(is_cut_short, "the limit falls between title and description", 60)
+
+
+def test_a_repeat_gives_a_new_group_the_retention_that_a_rate_limit_held_back(serve):
+    ada = Member(Site(serve().url))
+    week = {"text": {"seconds": 7 * 86_400}}
+    body = {"kind": "GROUP", "retention": week}
+
+    def is_cut_short():
+        body["cid"] = str(uuid.uuid4())
+        return ada.status("POST", "/v1/conversations", body) == 504
+
+    def repeat():
+        answers = []
+
+        def is_taken():
+            answers.append(ada.call("POST", "/v1/conversations", body))
+            return answers[-1].status == 200
+
+        wait_until(is_taken, "the repeat is taken")
+        return answers[-1].json()
+
+    wait_until(is_cut_short, "the limit falls between the group and its retention", 60)
+    group = repeat()
+    assert group["retention"] == week
+    path = f"/v1/conversations/{group['id']}"
+    wait_until(lambda: ada.status("PATCH", path, {"retention": {}}) == 200, "it is lifted")
+    assert not repeat().get("retention")
 
 
 @pytest.mark.slow

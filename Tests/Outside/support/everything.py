@@ -33,7 +33,7 @@ class Story:
     def chapters(
         self, provider: Provider, pushes: PushService, older: Site
     ) -> list[Callable[[], None]]:
-        """Keys are replaced at `older`, since a new node answers 503 in a mixed cluster."""
+        """Keys are replaced at `older`, since a new node answers 504 in a mixed cluster."""
         return [
             lambda: self._messages(pushes),
             self._groups,

@@ -35,4 +35,27 @@ extension ServiceError {
     /// For a code that is unknown, expired, used up or revoked.
     package static let invitationOver = ServiceError(
         .notFound, "this invitation is not valid any more: ask for another")
+
+    /// What a client hears of this error behind its call's first change. A refusal would say that
+    /// nothing has changed, so a node's trouble becomes an unknown outcome. An objection to the
+    /// request itself stays, because clients would repeat the request for ever: a call must look
+    /// for those before it changes anything.
+    package var afterChange: ServiceError {
+        let troubles: [ErrorCode] = [.unavailable, .readOnly, .rateLimited, .internal]
+        guard troubles.contains(code) || self == .accountClosed else { return self }
+        return ServiceError(
+            .noQuorum, "the change is made, at least in part, but then: \(detail)",
+            retryAfterMs: retryAfterMs)
+    }
+
+    /// Runs a step of a call. If the call `hasChanged` something, the step throws ``afterChange``.
+    package static func step<Value>(
+        hasChanged: Bool, _ body: () async throws -> Value
+    ) async throws -> Value {
+        do {
+            return try await body()
+        } catch let error as ServiceError where hasChanged {
+            throw error.afterChange
+        }
+    }
 }

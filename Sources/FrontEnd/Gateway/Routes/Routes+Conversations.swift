@@ -76,11 +76,13 @@ extension Routes {
         else {
             throw ServiceError(.internal, "the node answered something else")
         }
-        if isNew, let retention {
-            _ = try await submit(.setRetention(id, retention), by: identity, context)
+        let rest: [ChangeRequest] = retention.map { [.setRetention(id, $0)] } ?? []
+        var view = try await ServiceError.step(hasChanged: isNew) {
+            try await make(isNew ? rest : [], in: id, by: identity, context)
         }
-        let view = try await answer {
-            node.conversations.conversation(id, for: identity, answer: $0)
+        // A repeat gives a group its retention while it has no entries but its members' arrivals.
+        if !isNew, !rest.isEmpty, view.kind == .group, view.state.head == view.memberCount {
+            view = try await make(rest, in: id, by: identity, context)
         }
         return reply(request, isNew ? .created : .ok, by: identity) { $0.conversation(view) }
     }
@@ -113,20 +115,27 @@ extension Routes {
                 node.downloads.openBlob(.user(picture, identity), answer: $0)
             }
         }
-        for rule in patch.rules { _ = try await submit(.setRule(id, rule), by: identity, context) }
-        if let title = patch.title {
-            _ = try await submit(.setTitle(id, title), by: identity, context)
-        }
-        if patch.profile != GroupProfile() {
-            _ = try await submit(.setGroupProfile(id, patch.profile), by: identity, context)
-        }
-        if let retention {
-            _ = try await submit(.setRetention(id, retention), by: identity, context)
-        }
-        let view = try await answer {
-            node.conversations.conversation(id, for: identity, answer: $0)
-        }
+        var changes: [ChangeRequest] = patch.rules.map { .setRule(id, $0) }
+        if let title = patch.title { changes.append(.setTitle(id, title)) }
+        if patch.profile != GroupProfile() { changes.append(.setGroupProfile(id, patch.profile)) }
+        if let retention { changes.append(.setRetention(id, retention)) }
+        let view = try await make(changes, in: id, by: identity, context)
         return reply(request, by: identity) { $0.conversation(view) }
+    }
+
+    /// Makes changes one after the other, and returns the conversation as it is then.
+    private func make(
+        _ changes: [ChangeRequest], in id: ConversationID, by identity: Identity,
+        _ context: GatewayContext
+    ) async throws -> ConversationView {
+        for (place, change) in changes.enumerated() {
+            _ = try await ServiceError.step(hasChanged: place > 0) {
+                try await submit(change, by: identity, context)
+            }
+        }
+        return try await ServiceError.step(hasChanged: !changes.isEmpty) {
+            try await answer { node.conversations.conversation(id, for: identity, answer: $0) }
+        }
     }
 
     @Sendable private func members(

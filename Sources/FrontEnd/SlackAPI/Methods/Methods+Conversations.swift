@@ -53,10 +53,9 @@ extension Methods {
 
     func joinGroup() async throws -> Fields {
         let name = SlackID.channel(in: try arguments.required("channel"))
-        if case .conversation(let id) = name {
-            _ = try await answer { node.people.people(.join(id), by: bot, answer: $0) }
-        }
-        return shown(try await channel(name))
+        guard case .conversation(let id) = name else { return shown(try await channel(name)) }
+        _ = try await answer { node.people.people(.join(id), by: bot, answer: $0) }
+        return shown(try await ServiceError.step(hasChanged: true) { try await channel(name) })
     }
 
     private func shown(_ channel: BotChannel) -> Fields { ["channel": objects.channel(channel)] }

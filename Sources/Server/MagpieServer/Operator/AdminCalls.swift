@@ -158,7 +158,8 @@ struct AdminCalls: Sendable {
         let made = try await answer { registrations.register(wish, answer: $0) }
         let identity = Identity(
             user: made.user.id, device: made.device, expiresAtMs: made.expiresAtMs)
-        try await answer { signIns.signOut(identity, device: made.device, answer: $0) }
+        // The account exists, and only this answer has its password. Nobody has the token.
+        try? await answer { signIns.signOut(identity, device: made.device, answer: $0) }
         return FirstPassword(username: made.user.username, password: password)
     }
 

@@ -250,7 +250,7 @@ package final class Shards: Sendable {
             Value, ServiceError
         >
     {
-        Result { try body(queries(Read(reads, isHere: true), for: asker)) }.mapError(refusal)
+        Result { try body(queries(Read(reads, isHere: true), for: asker)) }.mapError(refusal(for:))
     }
 
     /// What a client hears of an error in a query.
@@ -268,19 +268,7 @@ package final class Shards: Sendable {
     /// Proposes a command; the answer comes on the live lane once it is applied, or from another
     /// lane when it could not be proposed.
     package func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
-        switch command {
-        case .people(.secondFactor), .people(.server(.requireSecondFactor)):
-            if !level.hasSecondFactors { return refuse(answer, .olderNodes) }
-        case .people, .push, .retention, .imported:
-            if !level.hasPeopleCommands { return refuse(answer, .olderNodes) }
-        case .program: if !level.hasPrograms { return refuse(answer, .olderNodes) }
-        case .split: if !level.splitsShards { return refuse(answer, .olderNodes) }
-        default: break
-        }
-        if let refusal = outsiderRefusal ?? disk.refusal(of: command) {
-            return refuse(answer, refusal)
-        }
-        if isStopping { return refuse(answer, .overloaded) }
+        if let refusal = refusal(of: command) { return refuse(answer, refusal) }
         let bytes = CommandCodec.encode(command)
         let isTaken =
             command.isMeta
@@ -302,12 +290,16 @@ package final class Shards: Sendable {
         }
     }
 
-    /// Proposes commands one after the other, up to the first refusal.
+    /// Proposes commands one after the other, up to the first refusal. If this node would refuse
+    /// any of them now, it proposes none.
     package func propose<Value>(
         inTurn commands: [Command], orRefuse answer: @escaping Answer<Value>,
         _ next: @escaping @Sendable () -> Void
     ) {
         guard let first = commands.first else { return next() }
+        for command in commands.dropFirst() {
+            if let refusal = refusal(of: command) { return refuse(answer, refusal) }
+        }
         propose(first, orRefuse: answer) { [self] _ in
             propose(inTurn: Array(commands.dropFirst()), orRefuse: afterChange(answer), next)
         }
@@ -325,8 +317,11 @@ package final class Shards: Sendable {
                 let now = round.withLock { round in
                     round.left -= 1
                     switch result {
-                    case .failure(let error): round.failure = error
-                    case .success(.refused(.olderNodes)): round.failure = .olderNodes
+                    // An unknown outcome outweighs a refusal.
+                    case .failure(let error) where error.code == .noQuorum: round.failure = error
+                    case .failure(let error): round.failure = round.failure ?? error
+                    case .success(.refused(.olderNodes)):
+                        round.failure = round.failure ?? .olderNodes
                     case .success(.refused): break
                     case .success: round.hasChanged = true
                     }
@@ -334,7 +329,7 @@ package final class Shards: Sendable {
                 }
                 guard now.left == 0 else { return }
                 if let failure = now.failure {
-                    answer(.failure(failure))
+                    answer(.failure(now.hasChanged ? failure.afterChange : failure))
                 } else {
                     next(now.hasChanged)
                 }
@@ -343,6 +338,20 @@ package final class Shards: Sendable {
     }
 
     // MARK: Refusals and time
+
+    /// Why this node does not take a command to the log now; nil if it does.
+    private func refusal(of command: Command) -> ServiceError? {
+        switch command {
+        case .people(.secondFactor), .people(.server(.requireSecondFactor)):
+            if !level.hasSecondFactors { return .olderNodes }
+        case .people, .push, .retention, .imported:
+            if !level.hasPeopleCommands { return .olderNodes }
+        case .program: if !level.hasPrograms { return .olderNodes }
+        case .split: if !level.splitsShards { return .olderNodes }
+        default: break
+        }
+        return outsiderRefusal ?? disk.refusal(of: command) ?? (isStopping ? .overloaded : nil)
+    }
 
     /// A node without replicas refuses at once. Otherwise its callers would wait for a timeout.
     private var outsiderRefusal: ServiceError? {
@@ -391,18 +400,8 @@ package func unlessRefused<Step, Value>(
     }
 }
 
-/// Makes the answer for the steps of a call behind its first change. A refusal would tell the
-/// client that nothing has changed, so a node's trouble becomes an unknown outcome.
+/// Makes the answer for the steps of a call behind its first change, which must not end in a plain
+/// refusal (``ServiceError/afterChange``).
 package func afterChange<Value>(_ answer: @escaping Answer<Value>) -> Answer<Value> {
-    { result in
-        answer(
-            result.mapError { error in
-                guard [.unavailable, .readOnly, .rateLimited].contains(error.code) else {
-                    return error
-                }
-                return ServiceError(
-                    .noQuorum, "the change is made, at least in part, but then: \(error.detail)",
-                    retryAfterMs: error.retryAfterMs)
-            })
-    }
+    { answer($0.mapError(\.afterChange)) }
 }

@@ -111,8 +111,27 @@ package final class Profiles: ProfilePort {
                 accounts.doChores(of: user, answer: show)
             }
         }
-        shards.propose(inTurn: commands, orRefuse: answer) { [self] in
-            propose(profile, of: identity, answer: finish)
+        if commands.isEmpty { return propose(profile, of: identity, answer: finish) }
+        // A picture must not be refused once the password has changed.
+        checkPicture(of: profile, by: user, orRefuse: answer) { [self] in
+            shards.propose(inTurn: commands, orRefuse: answer) { [self] in
+                if profile == ProfileChange() { return finish(.success(())) }
+                propose(profile, of: identity, answer: finish)
+            }
+        }
+    }
+
+    /// Refuses a picture that is on its way to deletion.
+    private func checkPicture<Value>(
+        of profile: ProfileChange, by user: UserID, orRefuse answer: @escaping Answer<Value>,
+        then next: @escaping @Sendable () -> Void
+    ) {
+        guard let picture = profile.avatar.flatMap({ BlobID($0) }) else { return next() }
+        shards.read(shards.fresh(picture), for: .user(user), orRefuse: answer) { queries in
+            guard try queries.fate(picture)?.isKept == false else { return }
+            throw ServiceError(.notFound, "avatar: no blob \(picture); upload the picture again")
+        } then: {
+            next()
         }
     }
 
@@ -122,14 +141,11 @@ package final class Profiles: ProfilePort {
         answer: @escaping Answer<Void>
     ) {
         let command = Command.updateProfile(user: identity.user, change: profile)
-        guard let picture = profile.avatar.flatMap({ BlobID($0) }) else {
+        guard profile.avatar.flatMap({ BlobID($0) }) != nil else {
             return shards.propose(command, orRefuse: answer) { _ in answer(.success(())) }
         }
         let start = attachments.beginLookUp()
-        shards.read(shards.fresh(picture), for: .user(identity.user), orRefuse: answer) { queries in
-            guard try queries.fate(picture)?.isKept == false else { return }
-            throw ServiceError(.notFound, "avatar: no blob \(picture); upload the picture again")
-        } then: { [self] in
+        checkPicture(of: profile, by: identity.user, orRefuse: answer) { [self] in
             let again: Answer<Void> = { [self] result in
                 guard case .failure(.lookUpExpired) = result, tries > 1 else {
                     return answer(result)

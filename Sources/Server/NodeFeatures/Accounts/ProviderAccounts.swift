@@ -55,10 +55,12 @@ package final class ProviderAccounts: Sendable {
             return (new.user, [.admit(new, account), .server(.bind(subject, to: new.user))])
         } then: { [self] (user, making) in
             shards.propose(inTurn: making.map(Command.people), orRefuse: answer) { [self] in
-                open(device, of: user, for: request, isUsable, orRefuse: answer) {
-                    [self] hasToken in
+                let rest = making.isEmpty ? answer : afterChange(answer)
+                open(device, of: user, for: request, isUsable, orRefuse: rest) { [self] hasToken in
                     accounts.doChores(of: user) { [self] _ in
-                        signIns.issueToken(user, device) { answer($0.map { ($0, hasToken) }) }
+                        signIns.issueToken(user, device) {
+                            answer($0.map { ($0, hasToken) }.mapError(\.afterChange))
+                        }
                     }
                 }
             }
@@ -80,11 +82,11 @@ package final class ProviderAccounts: Sendable {
         }
         shards.propose(.openDevice(user: user, device: device, name: name), orRefuse: answer) {
             [self] _ in
-            shards.read(.any, for: .node, orRefuse: answer) {
+            shards.read(.any, for: .node, orRefuse: afterChange(answer)) {
                 try $0.grant(of: user).map(isUsable) == true
             } then: { [self] isKept in
                 if isKept { return next(true) }
-                shards.propose(withGrant, orRefuse: answer) { _ in next(false) }
+                shards.propose(withGrant, orRefuse: afterChange(answer)) { _ in next(false) }
             }
         }
     }

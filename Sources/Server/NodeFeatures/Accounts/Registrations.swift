@@ -68,7 +68,7 @@ package final class Registrations: RegistrationPort {
                 }
                 shards.propose(inTurn: [use, make].compactMap(\.self), orRefuse: refused) {
                     [self] in
-                    welcome(new, account, answer: answer)
+                    welcome(new, account, answer: afterChange(answer))
                 }
             }
         }
@@ -178,7 +178,7 @@ package final class Registrations: RegistrationPort {
         ]
         shards.propose(inTurn: commands, orRefuse: answer) { [self] in
             let joined: Answer<Void> = { [self] _ in
-                signIns.issueToken(user, device, answer: answer)
+                signIns.issueToken(user, device, answer: afterChange(answer))
             }
             let joins = admissions.map { Command.people(.join(user, $0, isGuest: false)) }
             shards.propose(together: joins, orRefuse: joined) { _ in joined(.success(())) }

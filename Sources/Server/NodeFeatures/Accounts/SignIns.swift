@@ -61,7 +61,7 @@ package final class SignIns: SignInPort {
                     return shards.refuse(answer, .codeIsMissing)
                 }
                 shards.propose(command, orRefuse: answer) { [self] _ in
-                    confirm(credential, of: user, device, answer: answer)
+                    confirm(credential, of: user, device, answer: afterChange(answer))
                 }
             }
         }

@@ -94,7 +94,9 @@ package final class Changes: ChangePort {
                     if let refusal {
                         shards.refuse(answer, refusal)
                     } else {
-                        shards.propose(lookUp.command(request, user, found), answer: answer)
+                        let hasChanged = !found.erased.isEmpty && shards.level.revokesUploadLinks
+                        let rest = hasChanged ? afterChange(answer) : answer
+                        shards.propose(lookUp.command(request, user, found), answer: rest)
                     }
                     done()
                 }

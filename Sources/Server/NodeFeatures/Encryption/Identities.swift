@@ -28,7 +28,7 @@ package final class Identities: IdentityPort {
         } then: { [self] isNew in
             guard isNew else { return confirm(new, isNew: false, answer) }
             shards.propose(.encryption(.addIdentity(user, new)), orRefuse: answer) { _ in
-                self.confirm(new, isNew: true, answer)
+                self.confirm(new, isNew: true, afterChange(answer))
             }
         }
     }

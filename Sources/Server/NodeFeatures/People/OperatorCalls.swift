@@ -96,7 +96,8 @@ package final class OperatorCalls: OperatorPort {
         return .run { [self] answer in
             let show: Answer<Void> = unlessRefused(answer) { [self] in
                 if case .delete = change { return answer(.success(.done)) }
-                shards.read(.any, for: .node, answer) { [quota] in try $0.accountAnswer(user, quota)
+                shards.read(.any, for: .node, afterChange(answer)) { [quota] in
+                    try $0.accountAnswer(user, quota)
                 }
             }
             accounts.change(user, change, answer: show)

@@ -34,7 +34,14 @@ package final class BotCalls: BotPort {
             guard case .user(let peer) = name else { return answer(.failure(.noChannel)) }
             let opened: Answer<CommandResult> = unlessRefused(answer) { [self] result in
                 switch result {
-                case .conversation(let id, _): channel(.conversation(id), for: bot, answer: answer)
+                case .conversation(let id, _):
+                    // The conversation is made, so its answer must not meet a rate limit.
+                    shards.readAdmitted(.any, for: .user(bot.user), afterChange(answer)) {
+                        guard let made = try $0.channel(id, of: bot.user) else {
+                            throw ServiceError.noChannel
+                        }
+                        return made
+                    }
                 case .refused(let error): answer(.failure(error))
                 case .done, .sent: answer(.failure(.noChannel))
                 }

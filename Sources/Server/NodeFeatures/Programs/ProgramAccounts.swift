@@ -178,7 +178,7 @@ package final class ProgramAccounts: ProgramAccountPort {
     {
         { [shards, names] answer in
             shards.propose(.program(command), orRefuse: answer) { _ in
-                shards.read(.any, for: .node, answer) { queries in
+                shards.read(.any, for: .node, afterChange(answer)) { queries in
                     guard var view = try queries.bot(bot) else { throw ServiceError.noBot }
                     view.secrets = secret?.botSecrets(names)
                     return .bot(view)

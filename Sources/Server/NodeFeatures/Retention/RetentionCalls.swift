@@ -35,7 +35,7 @@ package struct RetentionCalls: Sendable {
             return .setRetention(policy)
         } then: { [shards] change in
             shards.propose(.people(.server(change)), orRefuse: answer) { _ in
-                shards.read(.any, for: .node, answer) {
+                shards.read(.any, for: .node, afterChange(answer)) {
                     .retention(try $0.serverRetention(wallMs: shards.wallMs))
                 }
             }

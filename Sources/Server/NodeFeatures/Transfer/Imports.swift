@@ -119,7 +119,7 @@ package final class Imports: ImportPort {
                 user: user, name: username,
                 displayName: limits.shownName(name.isEmpty ? username : name),
                 credential: [], device: DeviceID(high: 0, low: 0), deviceName: "")
-            let invited: Answer<PeopleAnswer> = unlessRefused(answer) { result in
+            let invited: Answer<PeopleAnswer> = unlessRefused(afterChange(answer)) { result in
                 guard case .invitation(let view) = result else { return answer(.success(.done)) }
                 answer(.success(.person(user, username: username, view.invitation.id)))
             }
