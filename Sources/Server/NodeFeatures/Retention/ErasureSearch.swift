@@ -25,7 +25,13 @@ package struct ErasureSearch {
     private let files: any FileSystem
     private let isInstalled: (UInt64) -> Bool
 
-    /// Searches all but the folder `backups`, whose objects are compressed or encrypted. Blocks.
+    /// Backups are compressed or encrypted. Private keys could be read letter by letter, by asking
+    /// for longer and longer texts.
+    private static let skipped: Set<String> = [
+        "backups", "ballast", "lost+found", "certificates", "keys",
+    ]
+
+    /// Searches all but backups and private keys. Blocks.
     ///
     /// - Parameter isInstalled: whether the tree has the table with this id.
     package init(
@@ -40,7 +46,7 @@ package struct ErasureSearch {
     /// A file that is replaced meanwhile may have passed its content on, so this goes on until a
     /// listing shows nothing new, or a few times.
     private mutating func search(folder: String) {
-        var seen: Set<String> = folder.isEmpty ? ["backups", "ballast", "lost+found"] : []
+        var seen: Set<String> = folder.isEmpty ? Self.skipped : []
         for _ in 0..<4 {
             let names = (try? files.list(directory + "/" + folder)) ?? []
             for name in names where seen.insert(name).inserted {
