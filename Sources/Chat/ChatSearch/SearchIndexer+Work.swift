@@ -106,7 +106,7 @@ extension SearchIndexer {
         do throws(SearchError) {
             try shard.open()
             if shard.isRenewing {
-                notice("search index of shard \(shard.shard): other spellings of words are added")
+                notice("search index of \(name(of: shard)): other spellings of words are added")
             } else if shard.isScanning {
                 notice(
                     "search index of \(name(of: shard)): it is made anew from the messages, "
@@ -139,7 +139,7 @@ extension SearchIndexer {
 
     private func tellTrouble(_ shard: SearchShard, _ error: any Error, _ remedy: String) {
         notice(
-            "search index of shard \(shard.shard): \(error). The node goes on; the index \(remedy) "
+            "search index of \(name(of: shard)): \(error). The node goes on; the index \(remedy) "
                 + "when that can be done")
     }
 
@@ -186,7 +186,7 @@ extension SearchIndexer {
             return
         }
         if !shard.isScanning {
-            notice("search index of shard \(shard.shard): it is whole again")
+            notice("search index of \(name(of: shard)): it is whole again")
             commit(shard)
         } else if shard.isTailFull {
             commit(shard)

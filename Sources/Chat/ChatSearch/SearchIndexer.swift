@@ -230,7 +230,8 @@ package final class SearchIndexer: @unchecked Sendable {
     func name(of index: SearchShard) -> String {
         let map = owners.map
         let family = map.owners(of: .conversations).filter { map.founder(of: $0) == index.shard }
-        return family.count > 1 ? "the shards \(family)" : "shard \(family.first ?? index.shard)"
+        return family.count > 1
+            ? "the shards \(family.sorted())" : "shard \(family.first ?? index.shard)"
     }
 
     var nowNs: UInt64 { clock.monotonicNanoseconds() }

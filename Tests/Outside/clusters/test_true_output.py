@@ -146,6 +146,7 @@ def test_the_log_names_the_shard_whose_arrival_renews_the_search_index(zones):
         return {int(number) for line in lines for number in re.findall(r"\d+", line)}
 
     wait_until(lambda: shard["shard"] in named("made anew"), "the log names the shard", 60)
+    wait_until(lambda: shard["shard"] in named("whole again"), "the log names it again")
 
 
 @pytest.mark.slow
