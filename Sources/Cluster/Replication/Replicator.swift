@@ -116,7 +116,7 @@ package final class Replicator: @unchecked Sendable {
     package func has(_ group: GroupID) -> Bool { positions[group] != nil }
 
     /// True while a turn of the log takes much longer than a disk should: who leads should not.
-    package var isDiskSlow: Bool { turnTicks >= options.slowTurnTicks }
+    package var isDiskSlow: Bool { turnTicks >= ReplicatorOptions.slowTurnTicks }
 
     /// A group at a glance; nil when it is not here.
     package func status(of group: GroupID) -> GroupStatus? {

@@ -19,7 +19,7 @@ package struct ReplicatorOptions: Sendable {
     /// erasure has: many times what a snapshot takes.
     package var erasureTicksMax: UInt64 = 36_000
     /// Ticks after which a log turn that does not end makes the node hand its leaderships over.
-    let slowTurnTicks = 20
+    package static let slowTurnTicks: Int = 20
     /// Ticks between looks at what peers that have caught up no longer need.
     package var releaseTicks = 20
     /// Entries may be asked for again by peers; false for a node that stays alone.

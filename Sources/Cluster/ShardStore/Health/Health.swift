@@ -12,7 +12,7 @@ package struct Health: Equatable, Sendable {
         case sound
         /// A sync has lately taken a second.
         case slow
-        /// A sync has taken several seconds, and none has been quick since.
+        /// A sync has taken several seconds, and the disk has not been sound for long since.
         case hanging
     }
 

@@ -15,8 +15,7 @@ struct HealthWatch {
         var lostVotes: [Health.LostVotes] = []
     }
 
-    /// A sync of a second is slow, and one of four seconds hangs.
-    private static let slowTicks: Int = 20
+    /// A sync of four seconds hangs.
     private static let hangingTicks: Int = 80
     /// A disk is sound again after five seconds without a slow sync.
     private static let mendingTicks: UInt64 = 100
@@ -39,7 +38,7 @@ struct HealthWatch {
     /// Notes for how many ticks the present turn of the log has lasted. A turn that waits for room
     /// is slow, but does not hang.
     mutating func note(turnTicks: Int, waitsForRoom: @autoclosure () -> Bool, at tick: UInt64) {
-        if turnTicks >= Self.slowTicks {
+        if turnTicks >= ReplicatorOptions.slowTurnTicks {
             soundTick = tick + Self.mendingTicks
             if disk == .sound { disk = .slow }
             if turnTicks >= Self.hangingTicks { disk = waitsForRoom() ? .slow : .hanging }
