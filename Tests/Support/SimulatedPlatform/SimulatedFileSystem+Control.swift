@@ -115,6 +115,19 @@ extension SimulatedFileSystem {
         }
     }
 
+    /// Takes the files of a copy, as when a machine's snapshot is put back. Not while a process
+    /// runs on either.
+    package func revert(to copy: SimulatedFileSystem) {
+        let (names, inodes, next, badSectors) = copy.state.withLock {
+            ($0.names, $0.inodes, $0.nextInode, $0.badSectors)
+        }
+        wipe()
+        state.withLock { state in
+            (state.names, state.inodes, state.badSectors) = (names, inodes, badSectors)
+            state.nextInode = max(state.nextInode, next)
+        }
+    }
+
     // MARK: Looking in, and corruption
 
     /// The bytes of a file as a reader sees them; nil when there is none.

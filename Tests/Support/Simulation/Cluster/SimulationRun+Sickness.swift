@@ -21,7 +21,59 @@ extension SimulationRun {
             let sickness = world.pick(Sickness.allCases)
         else { return }
         world.trace.note("node \(sick.number) has a \(sickness), beside node \(other.number)")
-        let served = strike(sickness, sick, beside: other)
+        requireService(
+            on: strike(sickness, sick, beside: other), in: room,
+            beside: "the \(sickness) of node \(sick.number)")
+        world.marks.reach(.servedBesideSickPart)
+        world.network.healAll()
+        sick.machine?.stallDisk(until: 0)
+        if !pass(ms: 120_000, until: { world.serving.count == world.members.count }) {
+            _ = fail("node \(sick.number) does not recover from its \(sickness)")
+        }
+    }
+
+    /// A follower goes back in time: a snapshot of its disk is put back, or a clone that has run
+    /// beside it takes its place. The others must serve throughout, and it must come back with all
+    /// that was acknowledged.
+    func serveBesideOldCopy() {
+        guard let room = world.diary.lastingRoom, pass(ms: 60_000, until: { world.isWhole })
+        else { return }
+        let shard = world.diary.shard(of: room)
+        let voters = world.members.filter {
+            $0.node?.voters(of: shard).contains($0.number) == true
+        }
+        let followers = voters.filter { $0.node?.store.leadership.leads(shard) == false }
+        guard voters.count >= 3, let member = world.pick(followers) else { return }
+        let clone = world.isDrawn(2) ? SimulatedClone(of: member) : nil
+        let copy = clone?.disk ?? member.disk.copy()
+        let what = "the \(clone == nil ? "snapshot" : "clone") of node \(member.number)"
+        world.trace.note("\(what) is made")
+        requireService(on: world.members, in: room, beside: what)
+        if clone?.hasBeenReady == true { world.verdict.fail(.recovery, "\(what) serves alone") }
+
+        member.kill()
+        member.isCorrupt = true
+        world.replicas.wiped(member.number)
+        if let clone {
+            clone.takeOver()
+            pass(ms: 5_000) { clone.hasStopped }
+            clone.kill()
+        }
+        member.disk.revert(to: copy)
+        member.boot()
+        requireService(on: world.members.filter { $0 !== member }, in: room, beside: what)
+        guard pass(ms: 120_000, until: { world.isWhole && world.isLevel }) else {
+            explain()
+            _ = fail("node \(member.number) does not recover from \(what)")
+            return
+        }
+        world.marks.reach(clone == nil ? .revertedNodeRecovered : .cloneRecovered)
+    }
+
+    /// Sends for ten seconds. Then the first try must succeed on each of these nodes.
+    private func requireService(
+        on served: [SimulatedMember], in room: ConversationID, beside trouble: String
+    ) {
         let endMs = world.nowMs + graceMs
         while world.nowMs < endMs, world.verdict.violation == nil {
             if let member = world.pick(served) { send(to: room, on: member) { _ in } }
@@ -35,14 +87,8 @@ extension SimulationRun {
             explain()
             world.verdict.fail(
                 .progress,
-                "node \(member.number) serves nobody beside the \(sickness) of node "
-                    + "\(sick.number): \(outcome.withLock { $0 ?? .silence })")
-        }
-        world.marks.reach(.servedBesideSickPart)
-        world.network.healAll()
-        sick.machine?.stallDisk(until: 0)
-        if !pass(ms: 120_000, until: { world.serving.count == world.members.count }) {
-            _ = fail("node \(sick.number) does not recover from its \(sickness)")
+                "node \(member.number) serves nobody beside \(trouble): "
+                    + "\(outcome.withLock { $0 ?? .silence })")
         }
     }
 

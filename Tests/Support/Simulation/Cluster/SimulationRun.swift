@@ -217,6 +217,7 @@ package final class SimulationRun {
         silenceSources()
         if world.verdict.violation == nil { deposeLeader() }
         if world.verdict.violation == nil { serveBesideSickPart() }
+        if world.verdict.violation == nil { serveBesideOldCopy() }
         if world.verdict.violation == nil { checkRelay() }
         if world.verdict.violation == nil { restartOwnerOfPresence() }
         if world.verdict.violation == nil { promoteEmptyNode() }

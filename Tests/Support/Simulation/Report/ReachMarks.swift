@@ -7,6 +7,8 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case leaderLost = "a leader stepped down"
     case leaderOvertaken = "a new leader acknowledged while senders waited for the old one"
     case servedBesideSickPart = "nodes served beside a sick disk or link"
+    case revertedNodeRecovered = "a node came back from a snapshot of its disk"
+    case cloneRecovered = "a clone took the place of its node"
     case powerCut = "power was cut"
     case powerCutAll = "power was cut on all nodes at once"
     case killed = "a process was killed"
