@@ -38,6 +38,7 @@ let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
+let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
 let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
 let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
 let hummingbirdCore = Target.Dependency.product(name: "HummingbirdCore", package: "hummingbird")
@@ -160,7 +161,9 @@ folder(
     "Sources/Cluster",
     library("RaftCore", ["Bytes"]),
     library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
-    library("PeerLink", ["Bytes", "Platform", "Replication", logging, nioCore, nioPosix, nioSSL]),
+    library(
+        "PeerLink",
+        ["Bytes", "Platform", "Secrets", "Replication", logging, nioCore, nioPosix, nioSSL, nioTLS]),
     library("ClusterModel", ["Bytes"]),
     library(
         "ShardStore",

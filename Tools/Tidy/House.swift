@@ -33,7 +33,10 @@ enum House {
         // Cluster
         "RaftCore": [],
         "Replication": ["Platform", "RecordLog", "RaftCore"],
-        "PeerLink": ["Platform", "Replication", "Logging", "NIOCore", "NIOPosix", "NIOSSL"],
+        "PeerLink": [
+            "Platform", "Secrets", "Replication", "Logging", "NIOCore", "NIOPosix", "NIOSSL",
+            "NIOTLS",
+        ],
         "ClusterModel": [],
         "ShardStore": [
             "Platform", "RecordLog", "SortedTable", "LSMTree", "RaftCore", "Replication",

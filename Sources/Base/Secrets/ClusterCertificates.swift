@@ -105,6 +105,18 @@ package enum ClusterCertificates {
         return CertificatePair(certificate: try certificate.pem(), key: try key.pem())
     }
 
+    /// Makes the key of a node that joins, in a certificate that nobody vouches for. Peers know it
+    /// by its fingerprint, and ignore its name and dates.
+    package static func makeSelfSigned(now: Int64) throws(CertificateError) -> CertificatePair {
+        let key = try PrivateKey()
+        let certificate = try CertificateBuilder()
+        try certificate.setKey(key)
+        try certificate.setSubject("Magpie node")
+        try setValidity(of: certificate, now: now, seconds: authoritySeconds)
+        try certificate.sign(with: key)
+        return CertificatePair(certificate: try certificate.pem(), key: try key.pem())
+    }
+
     private static func setValidity(
         of certificate: borrowing CertificateBuilder, now: Int64, seconds: Int64
     ) throws(CertificateError) {

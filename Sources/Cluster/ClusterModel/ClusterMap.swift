@@ -20,6 +20,13 @@ package struct ClusterMap: Equatable, Sendable {
         package var isLeaving: Bool
         /// Where it stands.
         package var site: Site
+        /// The SHA-256 of its public key; empty if the cluster's authority certifies the node.
+        package var fingerprint: [UInt8] = []
+        /// It has joined lately, and gets no vote until the cluster can afford to lose it again.
+        package var isJoining: Bool = false
+
+        /// Whether planners may give it a vote.
+        package var isCandidate: Bool { !isLeaving && !isJoining && !site.isStandby }
 
         package init(
             number: UInt16, peerAddress: String, url: String, isLeaving: Bool = false,
@@ -38,12 +45,20 @@ package struct ClusterMap: Equatable, Sendable {
     /// Releases before level 3 read no more.
     private static let plainNodesMax = 15
     private static let layoutMark: UInt8 = 1
+    private static let joinsMark: UInt8 = 2
     /// Grows by one with each change; a configured map that nobody has changed has 1.
     package var epoch: UInt64
     /// Ascending by number.
     package var nodes: [Node]
     /// Nil while a fixed rule is enough. Sites are stored only together with a layout.
     package var layout: ShardLayout?
+    /// In the order in which they were made.
+    package var invitations: [NodeInvitation] = []
+
+    /// True once nodes join by invitation, which only level 4 knows.
+    package var hasJoins: Bool {
+        !invitations.isEmpty || nodes.contains { !$0.fingerprint.isEmpty || $0.isJoining }
+    }
 
     /// True for a map by which all nodes vote, and which older releases understand.
     package var isPlain: Bool {
@@ -73,6 +88,7 @@ package struct ClusterMap: Equatable, Sendable {
             writer.write(text: node.url)
             writer.write(UInt8(node.isLeaving ? 1 : 0))
         }
+        if hasJoins { writeJoins(to: &writer) }
         guard let layout else { return }
         writer.write(Self.layoutMark)
         for node in nodes { node.site.write(to: &writer) }
@@ -99,11 +115,41 @@ package struct ClusterMap: Equatable, Sendable {
         }
         self.init(epoch: epoch, nodes: nodes)
         if reader.remaining == 0, count <= Self.plainNodesMax { return }
-        guard try reader.readByte() == Self.layoutMark else {
+        var mark = try reader.readByte()
+        if mark == Self.joinsMark {
+            try readJoins(from: &reader)
+            if reader.remaining == 0 { return }
+            mark = try reader.readByte()
+        }
+        guard mark == Self.layoutMark else {
             throw .invalid(offset: reader.offset - 1, what: "layout of a cluster map")
         }
         for place in nodes.indices { self.nodes[place].site = try Site(from: &reader) }
         layout = try ShardLayout(from: &reader, of: self)
+    }
+
+    private func writeJoins(to writer: inout ByteWriter) {
+        writer.write(Self.joinsMark)
+        for node in nodes {
+            writer.write(prefixed: node.fingerprint)
+            writer.write(flag: node.isJoining)
+        }
+        writer.write(varint: UInt64(invitations.count))
+        for invitation in invitations { invitation.write(to: &writer) }
+    }
+
+    private mutating func readJoins(from reader: inout ByteReader) throws(DecodeError) {
+        let start = reader.offset
+        for place in nodes.indices {
+            nodes[place].fingerprint = try reader.readPrefixedBytes()
+            nodes[place].isJoining = try reader.readFlag()
+        }
+        for _ in 0..<(try reader.readCount(max: NodeInvitation.countMax)) {
+            invitations.append(try NodeInvitation(from: &reader))
+        }
+        guard hasJoins, nodes.allSatisfy({ [0, 32].contains($0.fingerprint.count) }) else {
+            throw .invalid(offset: start, what: "fingerprints of a cluster map")
+        }
     }
 }
 

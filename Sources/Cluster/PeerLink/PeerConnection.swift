@@ -22,6 +22,8 @@ final class PeerConnection: ChannelInboundHandler {
         case greeting
         /// The peer says that it is a process which has a channel here already.
         case contested(PeerHello, since: NIODeadline)
+        /// The peer has asked to join, and waits for the answer.
+        case joining
         case open, closing
     }
 
@@ -35,6 +37,8 @@ final class PeerConnection: ChannelInboundHandler {
     private(set) var kind: ChannelKind
     /// Who the peer is, once it is welcome.
     private(set) var peer: PeerHello?
+    /// No authority vouches for the peer, so its key must be in the cluster's map.
+    var hasOwnKey: Bool = false
     private let loop: PeerLoop
     /// What this node says of itself on this connection.
     private let own: PeerHello
@@ -72,7 +76,7 @@ final class PeerConnection: ChannelInboundHandler {
     }
 
     /// The number that belongs into events about this connection, where it is known.
-    private var number: NodeNumber? {
+    var number: NodeNumber? {
         if case .dialed(let node, _) = role { node } else { peer?.node }
     }
 
@@ -98,10 +102,13 @@ final class PeerConnection: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         // A connection that breaks says nothing about the peer; TLS that does not come about does.
         if phase == .greeting, !(error is IOError), !(error is ChannelError) {
+            let remedy =
+                hasOwnKey
+                ? "each node needs the key with which it joined the cluster"
+                : "both nodes need certificates of the same cluster authority that are valid now"
             loop.refused(
                 number,
-                "TLS with \(place) failed: \(PeerRules.forPeople("\(error)", 256)); both nodes "
-                    + "need certificates of the same cluster authority that are valid now")
+                "TLS with \(place) failed: \(PeerRules.forPeople("\(error)", 256)); \(remedy)")
         }
         close()
     }
@@ -133,6 +140,7 @@ final class PeerConnection: ChannelInboundHandler {
             loop.logger.debug("peer handshake timed out", metadata: ["peer": "\(place)"])
             close()
         case .contested(let hello, let since): settle(hello, contestedSince: since, now: now)
+        case .joining: if now - startedAt >= JoinCall.answerTimeout { close() }
         case .open:
             if now - heardAt >= loop.configuration.silenceMax {
                 if kind == .main {
@@ -155,7 +163,7 @@ final class PeerConnection: ChannelInboundHandler {
         var bytes = unwrapInboundIn(data)
         guard phase != .closing else { return }
         // A node that dials says nothing more before it is answered.
-        if case .contested = phase { return close() }
+        guard phase == .greeting || phase == .open else { return close() }
         heardAt = .now()
         if pending.readableBytes == 0 {
             pending = bytes
@@ -179,6 +187,8 @@ final class PeerConnection: ChannelInboundHandler {
                 self.kind = kind
                 settle(hello, contestedSince: .now(), now: .now())
             case (.hello(let hello, _), .dialed(let node, _)): understand(hello, from: node)
+            case (.join(let question), .accepted): answer(joining: question)
+            case (.join, .dialed): close()
             case (.refusal(let refusal), _):
                 let isOfOther = refusal.code == .version
                 let text = isOfOther ? PeerRules.versionRefusal.text : refusal.text
@@ -239,10 +249,31 @@ final class PeerConnection: ChannelInboundHandler {
     }
 
     private func certificateRefusal(_ hello: PeerHello) -> PeerRefusal? {
-        guard loop.usesTLS, let context else { return nil }
+        guard loop.configuration.tls != nil, let pipeline = context?.pipeline.syncOperations
+        else { return nil }
+        if let listed = loop.fingerprints[hello.node] {
+            return listed == PeerIdentity.fingerprint(ofPeer: pipeline)
+                ? nil : PeerRules.keyRefusal(claimed: hello.node)
+        }
+        if hasOwnKey { return PeerRules.strangerRefusal(hello.node, own: own) }
         let name = PeerTLS.certificateName(hello.node, cluster: own.clusterName)
-        return PeerTLSContexts.peer(of: context.pipeline.syncOperations, carries: name)
+        return PeerIdentity.peer(of: pipeline, carries: name)
             ? nil : PeerRules.certificateRefusal(claimed: hello.node, name: name)
+    }
+
+    /// Has the node answer a machine that asks to join. The answer ends the connection.
+    private func answer(joining question: [UInt8]) {
+        guard hasOwnKey, let taker = loop.joinTaker, let channel = context?.channel,
+            let fingerprint = PeerIdentity.fingerprint(ofPeer: channel.pipeline.syncOperations)
+        else { return close() }
+        phase = .joining
+        Task { [place] in
+            let answer = await taker(question, fingerprint, place)
+            // A node that stops has closed the channel, and may have ended its event loop.
+            guard channel.isActive else { return }
+            try? await channel.writeAndFlush(ByteBuffer(bytes: answer))
+            channel.close(promise: nil)
+        }
     }
 
     /// Refuses the peer; only the side that accepted tells it why, since the other side has said

@@ -68,11 +68,8 @@ package final class PeerLink: PeerTransport {
         guard own.node != 0, [0, PeerLinkFormat.clusterIDBytes].contains(own.cluster.count),
             (1...PeerLinkFormat.clusterNameBytesMax).contains(own.clusterName.utf8.count)
         else { throw PeerLinkError.invalidHello }
-        let tls = try configuration.tls.map { files throws(PeerLinkError) in
-            try PeerTLSContexts(files)
-        }
         let loop = loop
-        try loop.eventLoop.submit { loop.prepare(tls: tls, hello: hello, take: take) }.wait()
+        try loop.eventLoop.submit { loop.prepare(hello: hello, take: take) }.wait()
         let listener = try listen()
         port.withLock { $0 = listener.localAddress?.port }
         try loop.eventLoop.submit { loop.begin(listener) }.wait()
@@ -101,6 +98,18 @@ package final class PeerLink: PeerTransport {
     package func setPeers(_ peers: [(node: NodeNumber, address: String)]) {
         let loop = loop
         loop.eventLoop.execute { loop.setPeers(peers) }
+    }
+
+    /// Replaces the list of keys; see ``PeerTransport``.
+    package func setFingerprints(_ fingerprints: [NodeNumber: [UInt8]]) {
+        let loop = loop
+        loop.eventLoop.execute { loop.setFingerprints(fingerprints) }
+    }
+
+    /// From now on `taker` answers machines that ask to join.
+    package func takeJoins(by taker: @escaping JoinCall.Taker) {
+        let loop = loop
+        loop.eventLoop.execute { loop.joinTaker = taker }
     }
 
     /// See ``PeerTransport``.

@@ -7,7 +7,7 @@ package struct PeerLinkConfiguration: Sendable {
     /// Port to listen on; 0 takes a free one.
     package var listenPort: Int
     /// Mutual TLS; nil for plain TCP, which belongs on a trusted network only.
-    package var tls: PeerTLS?
+    package var tls: PeerIdentity?
 
     /// Bytes of one frame.
     package var frameBytesMax = 16 << 20
@@ -32,7 +32,7 @@ package struct PeerLinkConfiguration: Sendable {
     /// Seed of the jitter between attempts; different on each node.
     package var seed: UInt64 = 0
 
-    package init(listenHost: String, listenPort: Int, tls: PeerTLS? = nil) {
+    package init(listenHost: String, listenPort: Int, tls: PeerIdentity? = nil) {
         self.listenHost = listenHost
         self.listenPort = listenPort
         self.tls = tls
@@ -55,7 +55,7 @@ package enum PeerLinkError: Error, Equatable, Sendable, CustomStringConvertible 
         case .invalidHello: "this node's number, cluster id or cluster name can't be said to others"
         case .tls(let what): what
         case .listen(let what):
-            "\(what); stop the program that has it, or choose another peerListen"
+            "\(what); stop the program that has it, or choose another address for peers"
         }
     }
 }

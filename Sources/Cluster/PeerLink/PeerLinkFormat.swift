@@ -31,6 +31,8 @@ enum ChannelKind: UInt8, CaseIterable, Sendable {
 enum Greeting: Equatable, Sendable {
     case hello(PeerHello, on: ChannelKind = .main)
     case refusal(PeerRefusal)
+    /// The question of a ``JoinCall``.
+    case join([UInt8])
 }
 
 /// Why bytes are no greeting.
@@ -63,6 +65,7 @@ enum PeerLinkFormat {
     static let frameHeadBytes = 8
     private static let checksumBytes = 4
     private static let refusalKind: UInt8 = 2
+    private static let joinKind: UInt8 = 4
 
     // MARK: Greetings
 
@@ -82,6 +85,9 @@ enum PeerLinkFormat {
             kind = refusalKind
             body.write(refusal.code.rawValue)
             body.write(text: refusal.text)
+        case .join(let question):
+            kind = joinKind
+            body.write(raw: question)
         }
         precondition(body.count <= greetingBodyBytesMax, "a greeting is beyond its limit")
         var writer = ByteWriter()
@@ -173,6 +179,7 @@ enum PeerLinkFormat {
                 throw .invalid(offset: 1, what: "refusal text")
             }
             return .refusal(PeerRefusal(code: code, text: text))
+        case (joinKind, _): return .join(Array(try body.readRaw(body.remaining)))
         default:
             throw .invalid(offset: 0, what: "greeting kind")
         }

@@ -6,7 +6,8 @@ import Synchronization
 
 /// Everything of the transport that lives on its event loop: the port, the connections, the clock.
 // Touched on `eventLoop` only, which every entry point asserts or reaches by `execute`/`submit`;
-// what other threads use (`eventLoop`, `outboxes`, `configuration`, `logger`) is immutable.
+// what other threads use (`eventLoop`, `outboxes`, `configuration`, `logger`) is immutable,
+// but for `reached`, which has a lock.
 final class PeerLoop: @unchecked Sendable {
     /// Beyond this the socket takes no more frames; they wait in the outbox.
     static let waterMark = ChannelOptions.Types.WriteBufferWaterMark(
@@ -27,7 +28,9 @@ final class PeerLoop: @unchecked Sendable {
     /// Jitter between attempts.
     var generator: SplitMix64
 
-    private var tls: PeerTLSContexts?
+    var joinTaker: JoinCall.Taker?
+    private(set) var fingerprints: [NodeNumber: [UInt8]] = [:]
+
     private var hello: (@Sendable () -> PeerHello)?
     private var take: (@Sendable (PeerEvent) -> Void)?
     private var listener: (any Channel)?
@@ -54,20 +57,17 @@ final class PeerLoop: @unchecked Sendable {
         generator = SplitMix64(seed: configuration.seed)
     }
 
-    var usesTLS: Bool { tls != nil }
-
     func outbox(_ kind: ChannelKind) -> Outbox { kind == .main ? outboxes.main : outboxes.bulk }
 
     // MARK: Start and stop
 
     /// Everything but the port.
     func prepare(
-        tls: PeerTLSContexts?, hello: @escaping @Sendable () -> PeerHello,
+        hello: @escaping @Sendable () -> PeerHello,
         take: @escaping @Sendable (PeerEvent) -> Void
     ) {
         eventLoop.assertInEventLoop()
         precondition(self.hello == nil && !isStopped, "a transport starts once")
-        self.tls = tls
         self.hello = hello
         self.take = take
         setPeers(wanted)
@@ -105,6 +105,7 @@ final class PeerLoop: @unchecked Sendable {
         isStopped = true
         hello = nil
         take = nil
+        joinTaker = nil
         return .andAllComplete(closing, on: eventLoop)
     }
 
@@ -131,6 +132,18 @@ final class PeerLoop: @unchecked Sendable {
             let route = Route(node: node, kind: .main)
             if dialers[route] == nil { dialers[route] = Dialer(route, addresses: own, loop: self) }
             if listener != nil { dialers[route]?.dial() }
+        }
+    }
+
+    /// Replaces the list of keys. A channel that was opened with another key ends.
+    func setFingerprints(_ listed: [NodeNumber: [UInt8]]) {
+        eventLoop.assertInEventLoop()
+        let former = fingerprints
+        fingerprints = listed
+        for connection in Array(connections.values) {
+            if let node = connection.number, listed[node] != former[node], listed[node] != nil {
+                connection.close()
+            }
         }
     }
 
@@ -180,8 +193,11 @@ final class PeerLoop: @unchecked Sendable {
         eventLoop.assertInEventLoop()
         let pipeline = channel.pipeline.syncOperations
         switch connection.role {
-        case .accepted: try tls?.addServer(to: pipeline)
-        case .dialed: try tls?.addClient(to: pipeline)
+        case .accepted:
+            try configuration.tls?.addServer(to: channel) { connection.hasOwnKey = true }
+        case .dialed(let node, _):
+            connection.hasOwnKey = fingerprints[node] != nil
+            try configuration.tls?.addClient(to: pipeline, expecting: fingerprints[node])
         }
         try pipeline.addHandler(connection)
     }

@@ -49,6 +49,23 @@ enum PeerRules {
         return nil
     }
 
+    /// The refusal of a node with a key of its own, whose number is not in the cluster's map.
+    static func strangerRefusal(_ node: NodeNumber, own: PeerHello) -> PeerRefusal {
+        PeerRefusal(
+            code: .unknownNode,
+            text: "node \(own.node) does not list node \(node): stop node \(node) if it was "
+                + "removed. If it has just joined, this passes")
+    }
+
+    /// The refusal of a node whose key is not the one that the cluster's map lists.
+    static func keyRefusal(claimed node: NodeNumber) -> PeerRefusal {
+        PeerRefusal(
+            code: .certificate,
+            text: "the machine that says it is node \(node) does not have that node's key: stop it "
+                + "if it was replaced, or let it in with "
+                + "'magpie admin invite-node --replace \(node)'")
+    }
+
     private static func clusterRefusal(of hello: PeerHello, own: PeerHello) -> PeerRefusal? {
         if hello.clusterName != own.clusterName {
             return PeerRefusal(

@@ -74,6 +74,10 @@ package protocol PeerTransport: Sendable {
     /// former list. The own number is ignored, and a node may stand twice. Any thread.
     func setPeers(_ peers: [(node: NodeNumber, address: String)])
 
+    /// The nodes that prove themselves by a key with this fingerprint, and not by a certificate of
+    /// the cluster's authority; replaces the former list. Any thread.
+    func setFingerprints(_ fingerprints: [NodeNumber: [UInt8]])
+
     /// Which of a node's addresses its open channel leads to. Any thread.
     func address(of node: NodeNumber) -> String?
 
@@ -85,6 +89,9 @@ package protocol PeerTransport: Sendable {
 extension PeerTransport {
     /// A transport in memory has no addresses.
     package func address(of node: NodeNumber) -> String? { nil }
+
+    /// A transport in memory has no keys.
+    package func setFingerprints(_ fingerprints: [NodeNumber: [UInt8]]) {}
 
     /// A transport in memory needs no second channel.
     package func sendBulk(_ frame: [UInt8], to node: NodeNumber) -> Bool { send(frame, to: node) }

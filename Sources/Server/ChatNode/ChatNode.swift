@@ -43,6 +43,8 @@ package final class ChatNode: Sendable {
     package let reports: NodeReports
     /// Adds and removes nodes.
     package let membership: Membership
+    /// Lets invited machines in.
+    package let admissions: Admissions
     /// Decides who votes and who leads.
     package let placements: Placements
     /// Divides shards.
@@ -96,6 +98,7 @@ package final class ChatNode: Sendable {
         ports = parts.ports
         reports = parts.reports
         membership = parts.membership
+        admissions = parts.admissions
         placements = parts.placements
         splits = parts.splits
         secrets = parts.secrets

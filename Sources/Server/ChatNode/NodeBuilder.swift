@@ -177,6 +177,10 @@ final class NodeBuilder {
 
     private lazy var maps = MapChanges(shards: shards, store: store)
     lazy var membership = Membership(maps: maps, media: media, placements: placements)
+    lazy var admissions = Admissions(maps: maps, roster: roster)
+    private lazy var roster = RosterKeeper(
+        shards: shards, configuration: configuration, cluster: storage.formation.cluster,
+        files: seams.fileSystem, notice: notice)
     lazy var splits = Splits(shards: shards, store: store, work: work, notice: notice)
     lazy var placements = Placements(
         maps: maps, splits: splits, media: media, store: store, reports: reports,
@@ -185,7 +189,7 @@ final class NodeBuilder {
         notice: notice)
     lazy var participation = Participation(
         shards: shards, store: store, meters: meters, acceptance: acceptance, voters: voters,
-        loadMeter: loadMeter, disk: storage.disk, notice: notice)
+        roster: roster, loadMeter: loadMeter, disk: storage.disk, notice: notice)
     private lazy var acceptance = Acceptance(
         cluster: store.cluster, meters: meters, isSoleVoter: storage.opening.soleVoter.isTrue,
         directory: configuration.directory, notice: notice)

@@ -51,6 +51,9 @@ package final class Acceptance: Sendable {
         let map = cluster.map
         if map.isPlain { return peers.count * 2 > map.nodes.count }
         let voters = cluster.voters
+        // After a recovery the other nodes count as joining, and any may have been the sole voter.
+        let isJoinerAmong = map.nodes.contains { $0.isJoining && peers.contains($0.number) }
+        if voters == [cluster.node], isJoinerAmong { return true }
         return peers.count(where: voters.contains) * 2 > voters.count
             || map.layout == nil && peers.count { !map.site(of: $0).isStandby } >= 2
     }

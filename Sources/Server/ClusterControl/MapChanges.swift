@@ -21,13 +21,16 @@ package struct MapChanges: Sendable {
         if cluster.isAlone {
             throw ServiceError(
                 .conflict,
-                "this node is configured to be alone: name the cluster's nodes in its "
-                    + "configuration file and start it again")
+                "this node is configured to be alone: 'magpie admin invite-node' makes a cluster "
+                    + "of it")
         }
         var map = cluster.map
         let present = layout(of: map)
         try change(&map)
-        map = ClusterMap(epoch: map.epoch + 1, nodes: map.nodes, layout: map.layout)
+        map.epoch += 1
+        map.nodes.sort { $0.number < $1.number }
+        map.invitations = map.invitations.filter { map.staying.contains($0.issuer) }
+        guard !map.hasJoins || shards.level.takesJoins else { throw ServiceError.olderNodes }
         if map.isPlain { return map }
         guard shards.level.hasZones else { throw ServiceError.olderNodes }
         map.layout = map.layout ?? present
@@ -41,10 +44,18 @@ package struct MapChanges: Sendable {
         _ answer: @escaping Answer<Void>, check: (ClusterMap) throws -> Void = { _ in },
         change: Change
     ) {
+        commit(change, check: check, answer: { answer($0.map { _ in }) })
+    }
+
+    /// The same, with the new map as its answer.
+    func commit(
+        _ change: Change, check: (ClusterMap) throws -> Void = { _ in },
+        answer: @escaping Answer<ClusterMap>
+    ) {
         do {
             let map = try preview(change)
             try check(map)
-            shards.propose(.setMap(map), orRefuse: answer) { _ in answer(.success(())) }
+            shards.propose(.setMap(map), orRefuse: answer) { _ in answer(.success(map)) }
         } catch {
             shards.refuse(answer, error as? ServiceError ?? ServiceError(.internal, "\(error)"))
         }

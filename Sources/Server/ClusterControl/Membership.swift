@@ -37,6 +37,10 @@ package final class Membership: Sendable {
                 throw ServiceError(
                     .invalidArgument, "a cluster has at most \(ClusterMap.nodesMax) nodes")
             }
+            guard map.nodes.contains(where: \.fingerprint.isEmpty) else {
+                throw ServiceError(
+                    .conflict, "nodes join this cluster with 'magpie admin invite-node'")
+            }
             map.nodes.append(node)
         }
     }
@@ -58,8 +62,8 @@ package final class Membership: Sendable {
                     "node \(node.number) is alive at \(known.peerAddress): stop it before another "
                         + "takes its place")
             }
-            map.nodes[place] = node
-            map.nodes[place].site = site.applied(to: known.site)
+            (map.nodes[place].peerAddress, map.nodes[place].url) = (node.peerAddress, node.url)
+            map.nodes[place].label(site)
         }
     }
 
@@ -71,7 +75,7 @@ package final class Membership: Sendable {
             try placements.fileGuard.check($0)
         } change: { map in
             let place = try map.place(of: number)
-            map.nodes[place].site = site.applied(to: map.nodes[place].site)
+            map.nodes[place].label(site)
         }
     }
 
@@ -91,7 +95,7 @@ package final class Membership: Sendable {
                 throw ServiceError(
                     .conflict,
                     "node \(leaving.number) is still leaving: wait until it is gone, or keep it "
-                        + "with 'magpie admin remove-node --cancel'"
+                        + "with 'magpie admin remove-node --node \(leaving.number) --cancel'"
                         + (map.isPlain ? "" : "; 'magpie admin plan' shows what it waits for"))
             }
             guard map.staying != [number] else {
@@ -127,5 +131,13 @@ package final class Membership: Sendable {
             }
             map.nodes.removeAll { $0.number == number && $0.isLeaving }
         }
+    }
+}
+
+extension ClusterMap.Node {
+    /// An operator who says whether the node is a standby overrules its joining.
+    fileprivate mutating func label(_ change: SiteChange) {
+        site = change.applied(to: site)
+        if change.isStandby != nil { isJoining = false }
     }
 }

@@ -19,6 +19,7 @@ package final class Participation: Sendable {
     private let meters: NodeMeters
     private let acceptance: Acceptance
     private let voters: VoterWatch
+    private let roster: RosterKeeper
     private let loadMeter: LoadMeter
     private let disk: DiskWatch
     private let notice: @Sendable (String) -> Void
@@ -26,7 +27,7 @@ package final class Participation: Sendable {
 
     package init(
         shards: Shards, store: ShardStore, meters: NodeMeters, acceptance: Acceptance,
-        voters: VoterWatch, loadMeter: LoadMeter, disk: DiskWatch,
+        voters: VoterWatch, roster: RosterKeeper, loadMeter: LoadMeter, disk: DiskWatch,
         notice: @escaping @Sendable (String) -> Void
     ) {
         self.shards = shards
@@ -34,6 +35,7 @@ package final class Participation: Sendable {
         self.meters = meters
         self.acceptance = acceptance
         self.voters = voters
+        self.roster = roster
         self.loadMeter = loadMeter
         self.disk = disk
         self.notice = notice
@@ -41,8 +43,9 @@ package final class Participation: Sendable {
 
     private var cluster: ClusterLinks { store.cluster }
 
-    /// Adopts the map in the meta shard's rows, which replaces the configured one.
+    /// Adopts the newer of the maps in the roster and in the rows, which replaces the configured.
     package func readMap() {
+        if let map = roster.firstMap { adopt(map, isStored: true) }
         if case .success(let map?) = shards.attempt({ try $0.clusterMap() }) {
             adopt(map, isStored: true)
         }
@@ -56,6 +59,7 @@ package final class Participation: Sendable {
     package func adopt(_ map: ClusterMap, isStored: Bool = false) {
         let before = cluster.map
         guard cluster.take(map) else { return }
+        if !isStored { roster.note(map) }
         let nodes = map.nodes.map { "\($0.number)" + ($0.isLeaving ? " (leaving)" : "") }
             .joined(separator: ", ")
         notice("map \(map.epoch) of the cluster: nodes \(nodes)")
@@ -82,7 +86,8 @@ package final class Participation: Sendable {
             nodes.first { $0.number == number }?.peerAddress
         }
         for node in map.nodes where node.peerAddress != address(of: node.number, in: before.nodes) {
-            guard let own = address(of: node.number, in: cluster.configured),
+            guard node.fingerprint.isEmpty,
+                let own = address(of: node.number, in: cluster.configured),
                 own != node.peerAddress
             else { continue }
             notice(
@@ -97,6 +102,7 @@ package final class Participation: Sendable {
         cluster.ageRefusals()
         acceptance.tick()
         voters.tick()
+        roster.note(cluster.map)
         let isLeaving = !meters.isMember.load(ordering: .relaxed)
         if isLeaving, !meters.isOut.load(ordering: .relaxed) { drain() }
         gossip()

@@ -35,7 +35,9 @@ package final class Placements: Sendable {
         self.notice = notice
         fileBytesPerSecond = configuration.media.bytesPerSecond
         configuredSite = Mutex(
-            configuration.cluster?.nodes.first { $0.number == store.cluster.node }?.site)
+            configuration.cluster?.nodes.first {
+                $0.number == store.cluster.node && $0.fingerprint.isEmpty
+            }?.site)
     }
 
     private var shards: Shards { maps.shards }
@@ -157,6 +159,14 @@ package final class Placements: Sendable {
         case .storeSets(let sets):
             let news = sets.filter { !map.replicaSets.contains($0) }.map(Self.words)
             propose(after: map, telling: news) { $0.sets = sets }
+        case .endJoining(let nodes):
+            maps.propose { [notice] result in
+                if case .success = result { notice("the nodes \(nodes) may vote from now on") }
+            } change: { map in
+                for place in try nodes.map(map.place) where map.nodes[place].isJoining {
+                    (map.nodes[place].isJoining, map.nodes[place].site.isStandby) = (false, false)
+                }
+            }
         case .takeVotes(let lost):
             propose(after: map, telling: []) { $0.voters.removeAll(where: lost.contains) }
         case .lead(let shard, let node):

@@ -135,7 +135,7 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
     ])
 
     /// Where and how to listen for other nodes.
-    func link(seed: UInt64) throws(ConfigurationError) -> PeerLinkConfiguration {
+    func link() throws -> PeerLinkConfiguration {
         let text = peerListen ?? nodes.first { $0.number == number }?.peer ?? ""
         let address: ListenAddress
         do throws(SettingObjection) {
@@ -146,10 +146,9 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
         var link = PeerLinkConfiguration(
             listenHost: ListenAddress.here(address.host), listenPort: address.port)
         if case .tls(let files) = tls {
-            link.tls = PeerTLS(
-                caFile: files.ca, certificateFile: files.certificate, keyFile: files.key)
+            link.tls = try PeerIdentity(
+                PeerTLS(caFile: files.ca, certificateFile: files.certificate, keyFile: files.key))
         }
-        link.seed = seed
         return link
     }
 }

@@ -26,15 +26,19 @@ package struct MagpieServer: Sendable {
 
     private let configuration: ServerConfiguration
     private let logger: Logger
-    private let reread: Reread
+    private let settings: ServerSettings
+    private let source: ServerSettings.Source
+    private let restart: Restart = Restart()
 
-    /// A server that is not started. `reread` is called when SIGHUP comes.
-    package init(
-        _ configuration: ServerConfiguration, logger: Logger, reread: @escaping Reread
-    ) {
-        self.configuration = configuration
+    /// A server that is not started. `source` is read again at SIGHUP, and when a node joins.
+    package init(_ settings: ServerSettings, from source: ServerSettings.Source, logger: Logger) {
+        (self.settings, configuration) = (settings, settings.resolved)
         self.logger = logger
-        self.reread = reread
+        self.source = source
+    }
+
+    private var reread: Reread {
+        { () throws(ConfigurationError) in try source.read().configuration() }
     }
 
     /// Serves until SIGTERM or SIGINT, then stops gracefully. `onReady` gets the URL once clients
@@ -67,13 +71,14 @@ package struct MagpieServer: Sendable {
         let (events, ended) = AsyncStream<Event>.makeStream()
         Task {
             ended.yield(.served(await listener.serve(gateway, listening: announcement.isListening)))
-            manager.stopping()
+            // systemd would end a service that says so and stays.
+            restart.isDue ? manager.status("restarts") : manager.stopping()
         }
         Task { ended.yield(.opened(await opener.open { announcement.isReady() })) }
         var iterator = events.makeAsyncIterator()
         switch await iterator.next() {
         case .opened(.success(let node)):
-            let host = host(of: node, opener.seams, gateway, certificate, provider, bots)
+            let host = host(of: node, opener, gateway, certificate, provider, bots)
             OperatorToken(secrets: node.secrets).keep(in: configuration.data, logger)
             let checking = provider.start(for: node.providerAccounts, secrets: node.secrets)
             push.start(
@@ -91,6 +96,7 @@ package struct MagpieServer: Sendable {
             await opener.close(node)
             try? await group.shutdownGracefully()
             if case .served(let result) = end { try result.get() }
+            if restart.isDue { try restart.perform() }
         case .opened(.failure(let error)):
             await gateway.stop()
             _ = await iterator.next()
@@ -121,18 +127,26 @@ package struct MagpieServer: Sendable {
         return (group, opener)
     }
 
-    /// Makes the gateway's host, and starts the nightly backups that it reports on.
+    /// Makes the gateway's host, and starts the nightly backups and the joins that it reports on.
     private func host(
-        of node: ChatNode, _ seams: NodeSeams, _ gateway: Gateway, _ certificate: TLSCertificates?,
+        of node: ChatNode, _ opener: NodeOpener, _ gateway: Gateway,
+        _ certificate: TLSCertificates?,
         _ provider: ProviderService, _ bots: BotWiring
     ) -> NodeHost {
+        let seams = opener.seams
+        let doorkeeper = Doorkeeper(
+            configuration: configuration, cluster: node.configuration.cluster,
+            identity: opener.peers?.identity, admissions: node.admissions, reports: node.reports,
+            sharedSettings: { SharedSettings((try? source.read()) ?? settings) },
+            restart: { restart.request { await gateway.stop() } }, logger: logger)
+        opener.peers?.link.takeJoins { await doorkeeper.take($0, $1, from: $2) }
         let nightly = NightlyBackup(
             node.backups, of: node.configuration, meters: node.meters, configuration.backup, seams,
             logger, keeper: { [reports = node.reports] in reports.backupKeeper })
         return NodeHost(
             node: node, seams: seams, gateway: gateway, certificate: certificate,
             outsideURL: configuration.outsideURL, nightly: nightly, bots: bots,
-            providerWarning: { provider.trouble.warning })
+            doorkeeper: doorkeeper, providerWarning: { provider.trouble.warning })
     }
 
     private var listener: Listener { Listener(configuration: configuration, logger: logger) }

@@ -19,6 +19,7 @@ final class NodeHost: GatewayHost {
     init(
         node: ChatNode, seams: NodeSeams, gateway: Gateway, certificate: TLSCertificates? = nil,
         outsideURL: String? = nil, nightly: NightlyBackup? = nil, bots: BotWiring? = nil,
+        doorkeeper: Doorkeeper? = nil,
         providerWarning: @escaping @Sendable () -> String? = { nil }
     ) {
         source = StatusSource(
@@ -31,7 +32,7 @@ final class NodeHost: GatewayHost {
             operators: node.ports.operators, programs: node.programs.accounts,
             registrations: node.ports.registrations,
             signIns: node.ports.signIns, membership: node.membership, placements: node.placements,
-            splits: node.splits,
+            splits: node.splits, doorkeeper: doorkeeper,
             secrets: node.secrets,
             retention: node.retention, store: node.store, media: node.media, status: source)
         token = OperatorToken(secrets: node.secrets)

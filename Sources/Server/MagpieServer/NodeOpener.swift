@@ -18,6 +18,8 @@ final class NodeOpener: Sendable {
     let seams: NodeSeams
     /// How many clients may be connected without taking a file from the storage.
     let connectionsMax: Int
+    /// The channels to other nodes, and the key that opens them.
+    let peers: (link: PeerLink, identity: PeerIdentity?)?
     private let configuration: NodeConfiguration
     private let starter: any Lane
     private let logger: Logger
@@ -35,15 +37,14 @@ final class NodeOpener: Sendable {
         node.openFilesMax = NodeConfiguration.openFiles(ofAllowed: openFilesMax)
         let reserve = Self.reserve + Self.reserveOfLoop * (threads.eventLoops - 1)
         connectionsMax = max(8, openFilesMax - node.openFilesMax - reserve)
-        self.configuration = node
         self.logger = logger
         self.onFailure = onFailure
         var seams = NodeSeams.linux
-        if let cluster = configuration.cluster {
-            let link = PeerLink(
-                try cluster.link(seed: seams.random.word()), group: group, logger: logger)
-            seams.peers = PeerPort(link)
-        }
+        let peering = try Peering(configuration, seed: seams.random.word())
+        peers = peering.map { (PeerLink($0.link, group: group, logger: logger), $0.link.tls) }
+        seams.peers = peers.map { PeerPort($0.link) }
+        node.cluster = peering?.cluster
+        self.configuration = node
         self.seams = seams
         starter = seams.scheduler.lane("starter")
     }
@@ -74,7 +75,7 @@ final class NodeOpener: Sendable {
         async throws -> ChatNode
     {
         let opened = Mutex<ChatNode?>(nil)
-        let isAlone = configuration.cluster?.nodes.count ?? 1 <= 1
+        let isAlone = configuration.cluster?.hasPeers != true
         try await withCheckedThrowingContinuation {
             (continuation: CheckedContinuation<Void, any Error>) in
             let onFailure = onFailure

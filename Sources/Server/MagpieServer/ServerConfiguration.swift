@@ -86,6 +86,10 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var logFormat = LogFormat.text
     /// The cluster it is a part of, and where it takes other nodes' channels.
     package var cluster: ClusterSettings?
+    /// The data directory must have a roster.
+    var hasJoined: Bool = false
+    /// Numbers of nodes with the addresses to which they have moved.
+    var movedNodes: [ProviderSettings.Pair] = []
 
     /// A blank configuration, without the defaults.
     init() {}

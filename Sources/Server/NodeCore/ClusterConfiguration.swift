@@ -2,7 +2,7 @@ package import ChatModel
 package import Replication
 import ShardStore
 
-/// The cluster that a node belongs to, as its operator wrote it down.
+/// The cluster that a node belongs to, as its operator wrote it down or its ``Roster`` has it.
 package struct ClusterConfiguration: Equatable, Sendable {
     /// Equal on all nodes; keeps clusters on one network apart.
     package var name: String
@@ -12,6 +12,11 @@ package struct ClusterConfiguration: Equatable, Sendable {
     package var nodes: [ClusterMap.Node]
     /// Whoever reaches a peer port can act as a node, and nobody has said that this is meant.
     package var isExposed: Bool
+    /// What the data directory says of a cluster that nodes join by invitation.
+    package var roster: Roster?
+
+    /// Whether there are other nodes, or some may join.
+    package var hasPeers: Bool { nodes.count > 1 || roster != nil }
 
     package init(
         name: String, node: NodeNumber, nodes: [ClusterMap.Node], isExposed: Bool = false
@@ -20,6 +25,20 @@ package struct ClusterConfiguration: Equatable, Sendable {
         self.node = node
         self.nodes = nodes.sorted { $0.number < $1.number }
         self.isExposed = isExposed
+    }
+
+    /// The nodes of a cluster that has no map yet. Where nodes join by invitation, that is the case
+    /// after a recovery: the recovered node is the founder, and all others join it anew.
+    package func firstNodes(founders: [NodeNumber]) -> [ClusterMap.Node] {
+        let isFounderListed = nodes.contains { founders.contains($0.number) }
+        return nodes.map { listed in
+            guard !listed.fingerprint.isEmpty else { return listed }
+            var node = listed
+            let votes = !isFounderListed || founders.contains(node.number)
+            node.isJoining = !votes && (node.isJoining || !node.site.isStandby)
+            (node.site.isStandby, node.isLeaving) = (!votes, false)
+            return node
+        }
     }
 
     /// What is wrong with ``isExposed``, and what to do.

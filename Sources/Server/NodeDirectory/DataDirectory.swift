@@ -18,6 +18,8 @@ package struct StartFailure: Error, Sendable, CustomStringConvertible {
 /// ```
 /// DIR/LOCK         held while the node runs; says who holds it
 /// DIR/SUPERBLOCK   who this node is (two checksummed copies)
+/// DIR/ROSTER       the cluster's nodes, if they join by invitation
+/// DIR/keys/        the secrets of this node alone
 /// DIR/LOG-END      how far the log is known to reach
 /// DIR/log/         the replicated log
 /// DIR/tree/        the sorted tables
@@ -113,6 +115,7 @@ package final class DataDirectory: Sendable {
             Superblock.copyName, StoreReader.logEndName,
             "certificates", "operator-token", "backups", UpgradeCheckpoint.releaseFile,
             UpgradeCheckpoint.folder, Rollback.keptFolder, SoleVoter.file, PlaceLedger.file,
+            Roster.file, "keys", "magpie.yaml",
         ]
         return names.contains(name) || name.hasPrefix("damaged-") || name.hasPrefix("ballast")
     }

@@ -103,6 +103,15 @@ struct InstalledService {
         return run("setpriv", user + ["test", "-r", path]).isDone
     }
 
+    /// Writes as the server's user, who then owns the files, and cannot lead root astray by links.
+    func asItsUser(_ body: () throws -> Void) throws {
+        guard let user = getpwnam("magpie")?.pointee, setegid(user.pw_gid) == 0,
+            seteuid(user.pw_uid) == 0
+        else { throw CommandFailure("there is no user magpie: install the package again") }
+        defer { _ = (seteuid(0), setegid(getgid())) }
+        try body()
+    }
+
     private func property(_ name: String) -> String {
         run("systemctl", ["show", "magpie.service", "--value", "--property", name]).output
     }

@@ -35,6 +35,7 @@ struct MagpieCommand: AsyncParsableCommand {
             Examples:
               magpie setup chat.example.org
               magpie serve --data ./data --listen 127.0.0.1:8080
+              magpie admin invite-node
               magpie cluster --nodes 3 --data ./cluster --port 8081
               magpie admin status --url http://127.0.0.1:8081
               magpie backup --out /mnt/backup/magpie
@@ -43,7 +44,8 @@ struct MagpieCommand: AsyncParsableCommand {
             """,
         version: Release.version,
         subcommands: [
-            Serve.self, Setup.self, Config.self, Cluster.self, RelayCommand.self, Admin.self,
+            Serve.self, Setup.self, Join.self, Config.self, Cluster.self, RelayCommand.self,
+            Admin.self,
             Health.self, Certificates.self,
             BackUp.self, Restore.self, Recover.self, RollBack.self, Import.self, ExportCommand.self,
         ])

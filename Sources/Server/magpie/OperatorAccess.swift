@@ -15,8 +15,10 @@ struct OperatorAccess: Sendable {
     /// `http://127.0.0.1:8080`, without a path.
     let url: String
     let token: String?
-    /// `/proc` has shown that the operator's own server listens there.
-    let isProven: Bool
+    /// The operator's own server, if `/proc` has shown that it listens there.
+    let server: RunningServer?
+
+    var isProven: Bool { server != nil }
 
     static let usualURL = "http://127.0.0.1:8080"
 
@@ -70,7 +72,7 @@ struct OperatorAccess: Sendable {
                 // The usual address may be another server's, which must not carry this out.
                 throw CommandFailure("the server (process \(server.process)) is starting")
             }
-            return token.map { OperatorAccess(url: access.url, token: $0, isProven: true) }
+            return token.map { OperatorAccess(url: access.url, token: $0, server: server) }
                 ?? access
         }
 
@@ -96,10 +98,10 @@ struct OperatorAccess: Sendable {
         }
     }
 
-    private init(url: String, token: String?, isProven: Bool) {
+    private init(url: String, token: String?, server: RunningServer?) {
         self.url = url
         self.token = token
-        self.isProven = isProven
+        self.server = server
     }
 
     /// Access to another node of the same cluster.
@@ -110,7 +112,7 @@ struct OperatorAccess: Sendable {
     /// Access to a server of this machine; nil when it does not answer yet.
     init?(to server: RunningServer) async {
         guard let url = await Self.address(of: server) else { return nil }
-        self.init(url: url, token: server.token, isProven: true)
+        self.init(url: url, token: server.token, server: server)
     }
 
     /// Access by a URL that a person wrote.
@@ -125,7 +127,7 @@ struct OperatorAccess: Sendable {
         let server = servers.first { server in taking.map(server.sockets.contains) ?? false }
         self.init(
             url: text.hasSuffix("/") ? String(text.dropLast()) : text,
-            token: token ?? server?.token, isProven: server != nil)
+            token: token ?? server?.token, server: server)
     }
 
     /// Where a server answers clients: it may listen for other nodes too, and with TLS or without.
@@ -170,7 +172,10 @@ struct OperatorAccess: Sendable {
     static func reason(_ status: Int, _ body: Data) -> String {
         if (300..<400).contains(status) { return "the server sends on to https: give that URL" }
         let refusal = HTTPAnswerDecoder.refusal(json: Array(body))
-        return refusal?.detail.escaped ?? "the server answers \(status)"
+        // The advice in this refusal is meant for chat clients.
+        let detail = refusal?.detail.replacing(
+            "send again with the same cid", with: "see 'magpie admin status' before you try again")
+        return detail?.escaped ?? "the server answers \(status)"
     }
 
     /// Whatever the server answers; throws one line when nobody does.

@@ -33,14 +33,14 @@ struct Serve: AsyncParsableCommand, SettingScope {
         case off
     }
 
-    func run() async throws {
-        let settings = try reportingMistakes { try options.source.read() }
-        let configuration = try reportingMistakes { try settings.configuration() }
+    func run() async throws { try await Self.serve(options.source) }
+
+    /// Runs a server in this process until it is told to stop.
+    static func serve(_ source: ServerSettings.Source) async throws {
+        let settings = try reportingMistakes { try source.read() }
+        _ = try reportingMistakes { try settings.configuration() }
         let logger = startLog(settings)
-        let source = options.source
-        let server = MagpieServer(
-            configuration, logger: logger,
-            reread: { () throws(ConfigurationError) in try source.read().configuration() })
+        let server = MagpieServer(settings, from: source, logger: logger)
         do {
             try await server.run(
                 onReady: { url in

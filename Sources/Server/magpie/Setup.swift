@@ -3,7 +3,6 @@ import ChatModel
 import Foundation
 import Gateway
 import MagpieServer
-import Platform
 import WireProtocol
 
 /// `magpie setup`: from an installed package to a server that its operator can sign in to.
@@ -72,10 +71,7 @@ struct Setup: DestroyingCommand {
             throw CommandFailure("this needs root: sudo magpie setup \(domain)")
         }
         let path = InstalledService.settings
-        let old = try? String(contentsOfFile: path, encoding: .utf8)
-        guard old != nil || !FileManager.default.fileExists(atPath: path) else {
-            throw CommandFailure("\(path) is no text: move it away, and run this again")
-        }
+        let old = try SettingsOnDisk(path: path).read()
         let name = domain.lowercased()
         let service: InstalledService
         var settings: SetupSettings
@@ -90,7 +86,7 @@ struct Setup: DestroyingCommand {
         if settings.mode != .behindProxy { try checkName(name) }
         let isRunning = try await runningServer(service, settings) != nil
         let staying = Set(settings.text.split(whereSeparator: \.isNewline))
-        let lines = settingLines(old ?? "").filter { !staying.contains($0) }
+        let lines = SettingsOnDisk.settingLines(old ?? "").filter { !staying.contains($0) }
             .map { "\(path) loses the line \($0)" }
         return Destruction(
             losses: lines, question: "Change the settings?", unattended: .proceeds,
@@ -105,7 +101,7 @@ struct Setup: DestroyingCommand {
     ) async throws {
         if settings.text != old {
             try service.markRestartDue()
-            try write(settings.text, over: old)
+            try SettingsOnDisk(path: InstalledService.settings).write(settings.text, over: old)
             say("wrote \(InstalledService.settings)")
         }
         let isAskedAnew = await settings.asksAuthorityAnew()
@@ -232,33 +228,6 @@ struct Setup: DestroyingCommand {
         }
         guard consent.yes else { throw CommandFailure("\(problem); --yes goes on all the same") }
         say(problem)
-    }
-
-    /// The file is whole at any moment and keeps its owner and mode, as does its former text.
-    private func write(_ text: String, over old: String?) throws {
-        let file = URL(fileURLWithPath: InstalledService.settings).resolvingSymlinksInPath()
-        try FileManager.default.createDirectory(
-            at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
-        guard let old else { return try Data(text.utf8).write(to: file) }
-        var status = stat()
-        guard stat(file.path, &status) == 0 else { throw CommandFailure("\(file.path) is gone") }
-        let (files, new) = (LinuxFileSystem(), file.path + ".next")
-        // A file that has been emptied must not take the place of the copy with its settings.
-        let copy = settingLines(old).isEmpty ? [] : [(old, file.path + ".bak")]
-        for (content, path) in copy + [(text, file.path)] {
-            try files.replace(new, with: Array(content.utf8))
-            guard chown(new, status.st_uid, status.st_gid) == 0,
-                chmod(new, status.st_mode & 0o7777) == 0
-            else { throw CommandFailure("\(new) cannot get the owner and mode of \(file.path)") }
-            try files.renameDurably(new, to: path)
-        }
-    }
-
-    /// The lines that are neither blank nor comments.
-    private func settingLines(_ text: String) -> [Substring] {
-        text.split(whereSeparator: \.isNewline).filter { line in
-            (line.first { !$0.isWhitespace } ?? "#") != "#"
-        }
     }
 
     private func list(_ addresses: [String]) -> String { addresses.joined(separator: " and ") }

@@ -10,14 +10,13 @@ enum StopSignals {
     static func prepare() {
         let servers = [Serve._commandName, RelayCommand._commandName]
         let isServer = CommandLine.arguments.dropFirst().first.map(servers.contains) ?? false
-        for number in [SIGINT, SIGTERM] {
-            if isServer {
-                // A server traps them before it listens, and its disk is whole at any moment.
-                signal(number) { _ in _exit(0) }
-            } else if getpid() == 1 {
-                endProcess(at: number)
-            }
-        }
+        if isServer { return prepareServer() }
+        for number in [SIGINT, SIGTERM] where getpid() == 1 { endProcess(at: number) }
+    }
+
+    /// A server traps them before it listens, and its disk is whole at any moment.
+    static func prepareServer() {
+        for number in [SIGINT, SIGTERM] { signal(number) { _ in _exit(0) } }
     }
 
     /// Lets a signal end the process. Process 1 exits with the code that a shell would report.

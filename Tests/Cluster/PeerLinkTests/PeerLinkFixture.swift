@@ -29,7 +29,7 @@ final class TestNode {
             node: node, incarnation: incarnation ?? UInt64(node) * 11, cluster: cluster,
             clusterName: name)
         var configuration = PeerLinkConfiguration(
-            listenHost: "127.0.0.1", listenPort: port, tls: tls)
+            listenHost: "127.0.0.1", listenPort: port, tls: try tls.map { try PeerIdentity($0) })
         configuration.seed = UInt64(node)
         configuration.reconnectMax = .milliseconds(100)
         // A busy machine is not a dead peer; tests about silence say how long it lasts.

@@ -49,12 +49,16 @@ class Machine(Program):
         assert self.first_line() == "up\n"
 
     def magpie(self, *words: Word, status: int = 0, **environment: str) -> str:
-        """What a command says there, once it has ended as expected."""
+        """What `magpie` says there, once it has ended as expected."""
+        return self.run("magpie", *words, status=status, **environment)
+
+    def run(self, *words: Word, status: int = 0, **environment: str) -> str:
+        """The same for any command."""
         spaces = f"/proc/{self.process.pid}/ns"
         enter = ["nsenter", f"--target={self.process.pid}", *self._user, "--mount", "--net"]
         enter += [f"--pid={spaces}/pid_for_children", "env", "-i", self._path]
         ended = subprocess.run(
-            [*enter, *(f"{name}={text}" for name, text in environment.items()), "magpie", *words],
+            [*enter, *(f"{name}={text}" for name, text in environment.items()), *words],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,

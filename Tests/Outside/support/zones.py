@@ -169,13 +169,18 @@ def meanwhile(step: Callable[[], None]) -> Iterator[None]:
         repeating.result()
 
 
-def send(chat: Chat, node: Node) -> None:
+def send(chat: Chat, node: Node, *, is_restarting: bool = False) -> None:
     """Sends a message as clients do: again with the same cid while a shard has no leader."""
     body = {"cid": str(uuid.uuid4()), "text": secrets.token_hex(8)}
 
     def is_sent() -> bool:
         path = f"/v1/conversations/{chat.room}/entries"
-        answer = node.site.call("POST", path, body, token=chat.ada.token)
+        try:
+            answer = node.site.call("POST", path, body, token=chat.ada.token)
+        except ConnectionError:
+            if is_restarting:
+                return False
+            raise
         assert answer.status in (200, 201, 503, 504), answer
         return answer.status < 300
 

@@ -96,6 +96,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case fieldBlock
     /// The list of a sealed volume's blobs.
     case volumeIndex
+    /// The list of nodes in a data directory, sealed.
+    case roster
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -148,6 +150,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .storeBatch: FuzzStoreBatch.run(input)
         case .shapeHistory: FuzzShapeHistory.run(input)
         case .bookmark: FuzzBookmark.run(input)
+        case .roster: FuzzRoster.run(input)
         case .clientFrame: FuzzFrames.clientFrame(input)
         case .content: FuzzContent.content(input)
         case .fieldBlock: FuzzFieldBlock.run(input)
@@ -197,6 +200,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .storeBatch: FuzzStoreBatch.seeds
         case .shapeHistory: FuzzShapeHistory.seeds
         case .bookmark: FuzzBookmark.seeds
+        case .roster: FuzzRoster.seeds
         case .clientFrame: FuzzFrames.seeds
         case .content: FuzzContent.seeds
         case .fieldBlock: FuzzFieldBlock.seeds

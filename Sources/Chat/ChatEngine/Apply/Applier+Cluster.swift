@@ -6,6 +6,7 @@ extension Applier {
     /// Takes the next map. Two operators who change the same map at once: the second is refused.
     mutating func setMap(_ map: ClusterMap) throws -> CommandResult {
         guard map.layout == nil || level >= .careful else { throw ServiceError.olderNodes }
+        guard !map.hasJoins || level >= .sturdy else { throw ServiceError.olderNodes }
         let epoch = try rows.clusterMap()?.epoch ?? 1
         guard map.epoch == epoch + 1 else {
             throw ServiceError(

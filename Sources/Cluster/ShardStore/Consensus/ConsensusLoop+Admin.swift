@@ -36,6 +36,8 @@ package struct ShardReport: Equatable, Sendable {
     package var slots: ClosedRange<Slot>?
     /// The voters that came back without their data, if it has no majority without them.
     package var lostVotes: [NodeNumber] = []
+    /// The voters are being exchanged, and the former ones are needed still.
+    package var isChangingVoters: Bool = false
 }
 
 extension ShardStore {
@@ -129,6 +131,7 @@ extension ConsensusLoop {
             lag: replica.role == .leader
                 ? matches.min().map { replica.log.lastIndex - min(replica.log.lastIndex, $0) }
                 : nil,
-            learnerLags: learnerLags, slots: router.map.slots(of: shard))
+            learnerLags: learnerLags, slots: router.map.slots(of: shard),
+            isChangingVoters: configuration.isJoint)
     }
 }

@@ -43,7 +43,7 @@ package final class ClusterLinks: Sendable {
     }
 
     private let own: PeerHello
-    /// True when no other node is configured.
+    /// True when no other node is configured, and none can join.
     package let isAlone: Bool
     /// The nodes as this one's file has them.
     package let configured: [ClusterMap.Node]
@@ -60,7 +60,7 @@ package final class ClusterLinks: Sendable {
         self.own = own
         self.port = port
         configured = nodes
-        isAlone = nodes.count <= 1
+        isAlone = nodes.count <= 1 && port == nil
         let map = ClusterMap(epoch: 1, nodes: nodes)
         state = Mutex(
             State(map: map, layout: Planner.layout(of: map, shards: shards), shards: shards))
@@ -190,6 +190,7 @@ package final class ClusterLinks: Sendable {
             + configured.filter { node in
                 map.nodes.contains {
                     $0.number == node.number && $0.peerAddress != node.peerAddress
+                        && $0.fingerprint == node.fingerprint
                 }
             }
     }

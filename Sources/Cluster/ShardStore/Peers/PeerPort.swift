@@ -66,6 +66,8 @@ package final class PeerPort: Sendable {
 
     /// The nodes to keep channels to.
     func setPeers(_ peers: [ClusterMap.Node]) {
+        let listed = peers.filter { !$0.fingerprint.isEmpty }.map { ($0.number, $0.fingerprint) }
+        transport.setFingerprints(Dictionary(listed) { first, _ in first })
         transport.setPeers(peers.map { ($0.number, $0.peerAddress) })
     }
 

@@ -57,7 +57,8 @@ struct GroupKeeper {
         if let new = newcomers.first,
             !FailureDomain.allCases.contains(where: { $0.isSurvived(by: voting) })
         {
-            return step(to: voters + [new])
+            // Two voters survive less than one, so a sole voter takes all newcomers at once.
+            return step(to: voters + (voters.count == 1 ? newcomers : [new]))
         }
         let next = voters.filter { wanted.contains(node($0)) } + newcomers
         // Without a majority of the next voters, the change would stop the group.

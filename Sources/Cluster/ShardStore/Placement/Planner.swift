@@ -18,7 +18,7 @@ package struct Planner {
         self.map = map
         self.absent = absent
         present = map.layout ?? ShardLayout()
-        candidates = map.nodes.filter { !$0.isLeaving && !$0.site.isStandby }
+        candidates = map.nodes.filter(\.isCandidate)
     }
 
     /// The layout that holds under a map: the stored one, or else the one that all nodes derive.

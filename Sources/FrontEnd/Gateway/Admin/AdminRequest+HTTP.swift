@@ -30,6 +30,14 @@ extension AdminRequest {
         case .placement(let change): Self.call(for: change)
         case .plan(let node): Self.call("GET", "plan", ["withoutNode": node?.description])
         case .removeNode(let number): Self.call("DELETE", "nodes", ["node": "\(number)"])
+        case .joining(.state): Self.call("GET", "node-invites")
+        case .joining(.listen(let peer, let url)):
+            Self.call("PUT", "peer-port", ["peer": peer, "url": url])
+        case .joining(.invite(let lifeMs, let node)):
+            Self.call(
+                "POST", "node-invites",
+                ["lifeMs": "\(lifeMs)", "replace": node?.description])
+        case .joining(.revoke(let name)): Self.call("DELETE", "node-invites", ["name": name])
         case .newKey: Self.call("POST", "key")
         case .inventory(let request): Self.call(for: request)
         case .searchFiles(let text): Self.call("POST", "erasure/search", body: Array(text.utf8))

@@ -30,6 +30,8 @@ package enum AdminRequest: Equatable, Sendable {
     case addNode(number: UInt16, peer: String, url: String, site: SiteChange = SiteChange())
     /// Say where the node with a number, lost and replaced, is now.
     case replaceNode(number: UInt16, peer: String, url: String, site: SiteChange = SiteChange())
+    /// Let machines join the cluster, or see who may.
+    case joining(JoiningRequest)
     /// Change where a node stands.
     case labelNode(UInt16, SiteChange)
     /// Change what the planner is asked for.
@@ -79,7 +81,8 @@ package enum AdminRequest: Equatable, Sendable {
             .programs:
             .account
         case .nodes, .shards, .media, .verifyMedia, .transfer, .addNode, .replaceNode, .removeNode,
-            .labelNode, .placement, .split, .relays, .newKey, .searchFiles, .purge, .flush,
+            .joining, .labelNode, .placement, .split, .relays, .newKey, .searchFiles, .purge,
+            .flush,
             .people(.handOver),
             .people(.retention(.some)),
             .retention(.set):
@@ -104,6 +107,7 @@ package enum AdminRequest: Equatable, Sendable {
             case .transfer(let shard, let node): "give shard \(shard) to node \(node)"
             case .addNode(let number, let peer, _, _): "add node \(number) at \(peer)"
             case .replaceNode(let number, let peer, _, _): "replace node \(number) by \(peer)"
+            case .joining(let request): request.auditWords
             case .removeNode(let number): "remove node \(number)"
             case .labelNode(let number, _): "label node \(number)"
             case .placement: "change the placement"

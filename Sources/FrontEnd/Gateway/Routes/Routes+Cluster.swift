@@ -6,7 +6,7 @@ import HummingbirdCore
 /// What operators do about nodes, shards, stored files and the cluster's key.
 extension Routes {
     /// These calls are made for `magpie admin` and the Server page.
-    var clusterCalls: [Call] { clusterRoutes.map(\.outsideDocument) }
+    var clusterCalls: [Call] { (clusterRoutes + joiningRoutes).map(\.outsideDocument) }
 
     private var clusterRoutes: [Route] {
         [
@@ -50,6 +50,30 @@ extension Routes {
                     })
             },
             admin(.post, "/admin/key") { _, _ in .newKey },
+        ]
+    }
+
+    private var joiningRoutes: [Route] {
+        [
+            admin(.get, "/admin/node-invites") { _, _ in .joining(.state) },
+            admin(.put, "/admin/peer-port") { request, _ in
+                .joining(.listen(peer: try Self.peer(request), url: query(request, "url")))
+            },
+            admin(.post, "/admin/node-invites") { request, _ in
+                guard let lifeMs = try number(request, "lifeMs") else {
+                    throw ServiceError(.invalidArgument, "lifeMs: how long the invitation works")
+                }
+                let node = try query(request, "replace").map { _ in
+                    try Self.node(request, "replace")
+                }
+                return .joining(.invite(lifeMs: lifeMs, replaces: node))
+            },
+            admin(.delete, "/admin/node-invites") { request, _ in
+                guard let name = query(request, "name"), name.utf8.count == 8 else {
+                    throw ServiceError(.invalidArgument, "an invitation's name has 8 characters")
+                }
+                return .joining(.revoke(name))
+            },
         ]
     }
 
@@ -107,13 +131,17 @@ extension Routes {
     private static func place(
         _ request: Request
     ) throws(ServiceError) -> (number: UInt16, peer: String, url: String) {
-        let number = try node(request)
-        guard let peer = request.uri.queryParameters["peer"], peer.contains(":") else {
-            throw ServiceError(.invalidArgument, "peer: HOST:PORT for other nodes")
-        }
+        let (number, peer) = (try node(request), try peer(request))
         guard let url = request.uri.queryParameters["url"], url.hasPrefix("http") else {
             throw ServiceError(.invalidArgument, "url: where clients reach the node")
         }
-        return (number, String(peer), String(url))
+        return (number, peer, String(url))
+    }
+
+    private static func peer(_ request: Request) throws(ServiceError) -> String {
+        guard let peer = request.uri.queryParameters["peer"], let colon = peer.lastIndex(of: ":"),
+            colon > peer.startIndex, UInt16(peer[colon...].dropFirst()) ?? 0 > 0
+        else { throw ServiceError(.invalidArgument, "peer: HOST:PORT for other nodes") }
+        return String(peer)
     }
 }

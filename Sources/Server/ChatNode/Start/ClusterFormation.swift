@@ -109,6 +109,11 @@ package final class ClusterFormation: @unchecked Sendable {
         _ configuration: NodeConfiguration, _ seams: NodeSeams
     ) throws {
         try FormerData(in: directory.path, seams.fileSystem).requireNone()
+        guard configuration.cluster?.roster == nil else {
+            throw StartFailure(
+                "no node of this cluster has data: restore a backup into an empty directory, or "
+                    + "delete \(directory.path)/\(Roster.file) to begin an empty server")
+        }
         var block = directory.superblock
         let own = Formation.Founder(number: block.number, incarnation: block.incarnation)
         let map = ClusterMap(epoch: 1, nodes: configuration.cluster?.nodes ?? [])

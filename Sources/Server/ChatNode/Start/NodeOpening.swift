@@ -150,7 +150,7 @@ struct NodeOpening {
                 failed: { [fail] in fail(.blobs($0)) }))
     }
 
-    private var hasPeers: Bool { configuration.cluster.map { $0.nodes.count > 1 } ?? false }
+    private var hasPeers: Bool { configuration.cluster?.hasPeers ?? false }
 
     /// Whether other nodes have all that this one has.
     private var canBeRebuilt: Bool { hasPeers && !soleVoter.isTrue }
@@ -224,12 +224,14 @@ struct NodeOpening {
             node: superblock.number, incarnation: superblock.incarnation,
             cluster: check.formation.cluster, clusterName: configuration.cluster?.name ?? "",
             level: configuration.newestLevel.rawValue)
+        let nodes = configuration.cluster?.firstNodes(
+            founders: check.formation.founders.map(\.number))
         return try ShardStore(
             fileSystem: seams.fileSystem, directory: directory.path, clock: seams.clock,
             scheduler: seams.scheduler, options: options,
             shards: check.placements,
             cluster: ClusterLinks(
-                own: hello, nodes: configuration.cluster?.nodes ?? [], shards: shards.all.count,
+                own: hello, nodes: nodes ?? [], shards: shards.all.count,
                 port: hasPeers ? seams.peers : nil),
             isOwn: check.isOwn, accept: accept,
             failed: { [fail] in fail(.store($0)) },
@@ -247,6 +249,7 @@ struct NodeOpening {
     /// file leave out a founder that its groups still have, while no map but the files' is known:
     /// a leader would take it for removed.
     private func requireNobodyMissing(_ found: RecoveredStore, _ formation: Formation) throws {
+        if configuration.cluster?.roster?.cluster == formation.cluster { return }
         if hasPeers, try ChatQueries(found.rows).clusterMap() != nil { return }
         let named = Set(configuration.cluster?.nodes.map(\.number) ?? [])
             .union([directory.superblock.number])

@@ -29,7 +29,7 @@ struct NodeStorage {
             configuration.directory, number: configuration.cluster?.node ?? 1, seams: seams)
         let shards = ShardMap(
             dataShards: directory.superblock.formation?.dataShards ?? configuration.dataShards)
-        let hasPeers = configuration.cluster.map { $0.nodes.count > 1 } ?? false
+        let hasPeers = configuration.cluster?.hasPeers ?? false
         let soleVoter = SoleVoter(directory.path, directory.superblock, seams.fileSystem)
         let fail: @Sendable (NodeFailure) -> Void = { failure in
             if hasPeers, !soleVoter.isTrue {

@@ -59,7 +59,8 @@ struct ClusterSurvey {
                     splitSteps.filter { step in
                         step.order != nil || !fileSteps.contains { $0.action == step.action }
                     },
-                    arrivals, load.steps, fileSteps, rowSteps, handOvers,
+                    JoinSteps(view: view).steps, arrivals, load.steps, fileSteps, rowSteps,
+                    handOvers,
                     map.nodes.compactMap(departure),
                     moves.map(step),
                 ].joined()))

@@ -3,8 +3,9 @@ import ChatModel
 import Replication
 import ShardStore
 
-/// Decides all that a cluster changes by itself: which nodes keep which shard, which shard splits,
-/// and who leads. It is a step function from a ``ClusterView`` to a ``ClusterPlan``.
+/// Decides how a cluster changes its map by itself: which nodes keep which shard, which shard
+/// splits, who votes and who leads. It is a step function from a ``ClusterView`` to a
+/// ``ClusterPlan``.
 ///
 ///     view ──▶ observe: who is away, which disk dips, which node is busy, and since when
 ///          ──▶ plan: steps in their order, each with its reason ──▶ `magpie admin plan`
@@ -16,6 +17,7 @@ struct Controller {
     /// What the leader of the meta shard is to do now.
     enum Order: Equatable, Sendable {
         case storeSets([ReplicaSet])
+        case endJoining([NodeNumber])
         case takeVotes(from: Set<NodeNumber>)
         case split(ShardID, at: Slot)
         case partAccounts(ShardID)

@@ -15,7 +15,7 @@ package struct SetRules {
 
     package init(_ map: ClusterMap, lost: Set<NodeNumber>) {
         let policy = map.layout?.policy ?? PlacementPolicy()
-        let candidates = map.nodes.filter { !$0.isLeaving && !$0.site.isStandby }
+        let candidates = map.nodes.filter(\.isCandidate)
         self.lost = lost
         fitNodes = candidates.map(\.number).filter { !lost.contains($0) }
         near = candidates.filter { ["", $0.site.region].contains(policy.leaderRegion) }.map(

@@ -39,6 +39,8 @@ package struct NodeReport: Equatable, Sendable {
     package var isReachedByOthers: Bool = false
     /// Where it answers, which differs from ``peerAddress`` once it has moved.
     package var reachedAddress: String?
+    /// See ``ClusterMap/Node/isJoining``.
+    package var isJoining: Bool = false
 
     /// How it is, in a word or two.
     package var state: String {

@@ -161,7 +161,7 @@ package final class NodeReports: Sendable {
                 isVoter: voters.contains(node.number), health: health[node.number],
                 isReachedByOthers: health.alive.contains(node.number) && !isSelf
                     && peer?.isConnected != true,
-                reachedAddress: cluster.address(of: node.number))
+                reachedAddress: cluster.address(of: node.number), isJoining: node.isJoining)
         }
     }
 
@@ -199,7 +199,8 @@ package final class NodeReports: Sendable {
         if let reason = meters.holdReason { return reason }
         let map = cluster.map
         guard let own = map.nodes.first(where: { $0.number == cluster.node }) else {
-            return "is no part of the cluster: 'magpie admin add-node' lets it in"
+            let command = map.hasJoins ? "invite-node" : "add-node"
+            return "is no part of the cluster: 'magpie admin \(command)' lets it in"
         }
         if own.isLeaving { return "leaves the cluster" }
         if cluster.health[own.number]?.disk == .hanging { return "waits for its disk" }

@@ -18,6 +18,7 @@ struct AdminCalls: Sendable {
     let membership: Membership
     let placements: Placements
     let splits: Splits
+    let doorkeeper: Doorkeeper?
     let secrets: ClusterSecrets
     let retention: RetentionCalls
     let store: ShardStore
@@ -57,6 +58,9 @@ struct AdminCalls: Sendable {
         case .replaceNode(let number, let peer, let url, let site):
             let moved = ClusterMap.Node(number: number, peerAddress: peer, url: url)
             try await answer { membership.replaceNode(moved, site: site, answer: $0) }
+        case .joining(let request):
+            guard let doorkeeper else { throw ServiceError(.notFound, "this node takes no joins") }
+            return try await doorkeeper.administer(request)
         case .labelNode(let number, let site):
             try await answer { membership.labelNode(number, site, answer: $0) }
         case .placement(let change): try await answer { placements.change(change, answer: $0) }
@@ -163,15 +167,16 @@ struct AdminCalls: Sendable {
         return FirstPassword(username: made.user.username, password: password)
     }
 
-    private func answer<Value: Sendable>(
-        _ ask: (@escaping Answer<Value>) -> Void
-    ) async throws -> Value {
-        try await withCheckedThrowingContinuation { continuation in
-            ask { continuation.resume(with: $0.mapError { $0 as any Error }) }
-        }
-    }
-
     private var mediaList: MediaList {
         MediaList(status.reports.nodes(), isSpread: !status.reports.clusterMap.replicaSets.isEmpty)
+    }
+}
+
+/// Waits for what the node answers.
+func answer<Value: Sendable>(
+    _ ask: (@escaping Answer<Value>) -> Void
+) async throws -> Value {
+    try await withCheckedThrowingContinuation { continuation in
+        ask { continuation.resume(with: $0.mapError { $0 as any Error }) }
     }
 }

@@ -7,7 +7,7 @@ package struct RunningServer: Equatable, Sendable {
     /// The process.
     package let process: Int32
     /// The user as whom it works.
-    let user: UInt32
+    package let user: UInt32
     /// Its data directory.
     package let directory: String
     /// Where it listens, for clients and for other nodes, lowest port first.

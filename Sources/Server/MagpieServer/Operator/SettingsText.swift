@@ -27,8 +27,9 @@ package struct SettingsText: Equatable {
             }
         }
 
-        /// Names, paths and URLs can stand bare; anything else gets quotes, as in JSON.
+        /// Names, paths, URLs and counts can stand bare; anything else gets quotes, as in JSON.
         private static func quoted(_ text: String) -> String {
+            if UInt32(text)?.description == text { return text }
             let isPlain =
                 text.first.map { $0.isLetter || $0 == "/" } ?? false
                 && text.last != ":"

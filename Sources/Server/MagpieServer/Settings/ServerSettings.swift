@@ -1,4 +1,6 @@
 package import Logging
+import NodeCore
+import Platform
 
 /// The settings of a server from all sources: options of the command line win over environment
 /// variables, these over the configuration file, and that over the defaults.
@@ -34,12 +36,27 @@ package struct ServerSettings: Sendable {
                     (file ?? (variable.isEmpty ? nil : variable)).map { SettingsLayer(file: $0) }
                         ?? SettingsLayer(),
                 ], machineMegabytes: machineMegabytes)
+            if file == nil, variable.isEmpty,
+                let found = Self.joinedFile(in: settings.resolved.data)
+            {
+                var named = self
+                named.file = found
+                return try named.read()
+            }
             let mistakes = settings.layers.flatMap(\.mistakes) + settings.conflicts
             guard mistakes.isEmpty else {
                 throw ConfigurationError(mistakes, isUsage: !options.mistakes.isEmpty)
             }
             settings.warnings = settings.warnings(machineMegabytes: machineMegabytes)
             return settings
+        }
+
+        /// The settings that `magpie join` has left in a data directory. Without them the node
+        /// would have other rules and addresses than its cluster expects.
+        private static func joinedFile(in data: String) -> String? {
+            let paths = [Roster.file, JoinSettings.file].map { "\(data)/\($0)" }
+            let hasBoth = paths.allSatisfy { (try? LinuxFileSystem().exists($0)) == true }
+            return !data.isEmpty && hasBoth ? paths.last : nil
         }
     }
 

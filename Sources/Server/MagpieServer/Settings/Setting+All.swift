@@ -5,13 +5,20 @@ import Logging
 extension Setting {
     /// All settings, in the order in which people see them.
     package static let all: [Setting] = [
-        clients, provider, push, bots, certificates, resources, files, backups, logs, [cluster],
+        clients, provider, push, bots, certificates, resources, files, backups, logs,
+        [joined, movedNodes, cluster],
     ].flatMap(\.self)
 
     /// Those that a relay has too.
     package static let ofRelays: [Setting] = {
         let keys = ["listen", "publicUrl", "origins", "trustedProxies", "rateLimits", "rateFactor"]
         return clients.filter { keys.contains($0.key) } + certificates + logs
+    }()
+
+    /// Those that `magpie join` takes. The others come from the cluster, or are hardly needed.
+    package static let ofJoins: [Setting] = {
+        let keys = ["data", "listen", "publicUrl", "trustedProxies", "memory", "diskBudget"]
+        return all.filter { keys.contains($0.key) } + certificates + backups + logs
     }()
 
     private static let clients = [
@@ -228,6 +235,14 @@ extension Setting {
             "logFormat", flag: "log-format", .choice(LogFormat.allCases.map(\.rawValue)),
             \.logFormat, default: "text", "Lines of the log for people, or as JSON for programs."),
     ]
+
+    private static let joined = Setting(
+        "joined", flag: "joined", .toggle, \.hasJoined, default: false,
+        "This node belongs to a cluster by invitation, so an empty directory starts no new server.")
+
+    private static let movedNodes = Setting(
+        "movedNodes", flag: "moved-node", .list(.pair), \.movedNodes, default: [],
+        "New peer addresses of nodes that have joined and then moved, as 2=10.1.0.2:9080.")
 
     private static let cluster = Setting(
         "cluster", flag: nil, ClusterSettings.form, \.cluster,

@@ -80,7 +80,7 @@ extension SettingForm {
     }
 
     /// A URL of one of the schemes, or of any.
-    private static func url(
+    static func url(
         _ text: String, schemes: [String]? = nil
     ) throws(SettingObjection) -> String {
         let example = "expected a URL, as https://chat.example.org"

@@ -14,7 +14,7 @@ package struct NodeList: Codable, Sendable {
 package struct NodeStatus: Codable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case node, url, peer, connected, ready, leaving, load, groupsLed, refusal, region, zone,
-            role, state, troubles, movedTo, hasAllFiles
+            role, state, troubles, movedTo, hasAllFiles, joining
         case isSelf = "self"
     }
 
@@ -51,6 +51,8 @@ package struct NodeStatus: Codable, Sendable {
     package let movedTo: String?
     /// Whether the node has every file that it is to keep.
     package let hasAllFiles: Bool?
+    /// True for a node that has joined, and gets no vote yet.
+    package let joining: Bool?
 
     /// Only the operator sees the addresses between nodes, and why a channel was refused.
     init(_ report: NodeReport, forOperator: Bool) {
@@ -71,5 +73,6 @@ package struct NodeStatus: Codable, Sendable {
         troubles = report.troubles.isEmpty ? nil : report.troubles
         movedTo = forOperator && report.reachedAddress != peer ? report.reachedAddress : nil
         hasAllFiles = report.media?.isFilled
+        joining = report.isJoining ? true : nil
     }
 }

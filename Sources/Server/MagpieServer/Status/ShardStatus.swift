@@ -37,6 +37,8 @@ package struct ShardStatus: Codable, Sendable {
     package let slots: [UInt16]?
     /// `accounts` or `conversations`, if the shard has only those.
     package let kind: String?
+    /// True while the voters are being exchanged, and the former ones are needed still.
+    package let changingVoters: Bool?
 
     init(_ report: ShardReport, among all: [ShardReport]) {
         kind = report.slots.flatMap { slots in
@@ -56,6 +58,7 @@ package struct ShardStatus: Codable, Sendable {
         base = QuotedInteger(report.baseIndex)
         voters = report.voters
         learners = report.learners
+        changingVoters = report.isChangingVoters ? true : nil
         lag = report.lag
         verified = report.verifiedIndex.map { QuotedInteger($0) }
     }
@@ -78,6 +81,7 @@ package struct ShardStatus: Codable, Sendable {
         try fields.encodeIfPresent(verified, forKey: .verified)
         try fields.encodeIfPresent(slots, forKey: .slots)
         try fields.encodeIfPresent(kind, forKey: .kind)
+        try fields.encodeIfPresent(changingVoters, forKey: .changingVoters)
     }
 
     /// Lines of the Prometheus format.

@@ -44,9 +44,8 @@ package final class StorageUpkeep: Sendable {
     /// The members of a cluster scrub one after the other, each in its part of the day: a member
     /// that finds corruption is rebuilt, and two that find some at once would be a lost quorum.
     private func isScrubHour(_ nowMs: Milliseconds) -> Bool {
-        guard let members = configuration.cluster?.nodes.map(\.number).sorted(),
-            let place = members.firstIndex(of: store.cluster.node)
-        else { return true }
+        let members = store.cluster.map.nodes.map(\.number)
+        guard let place = members.firstIndex(of: store.cluster.node) else { return true }
         let part = NodeLimits.dayMs / UInt64(members.count)
         return nowMs % NodeLimits.dayMs / part == UInt64((place + 1) % members.count)
     }

@@ -55,6 +55,8 @@ extension ShardLevel {
     package var refusesReplacedKeys: Bool { self >= .sturdy }
     /// Sources know the languages of a search, and make suggestions.
     package var searchesLoosely: Bool { self >= .sturdy }
+    /// The cluster's map can list the nodes' keys and invitations.
+    package var takesJoins: Bool { self >= .sturdy }
     /// Accounts can have a second factor.
     package var hasSecondFactors: Bool { self >= .sturdy }
 

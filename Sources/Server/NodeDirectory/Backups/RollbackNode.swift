@@ -105,6 +105,10 @@ final class RollbackNode {
     }
 
     private func commit(keepingOld: Bool) throws {
+        // The earlier release knows nothing of the nodes that have joined since.
+        if try !seams.fileSystem.exists("\(checkpoint)/\(Roster.file)") {
+            try seams.fileSystem.removeAll("\(directory)/\(Roster.file)")
+        }
         try FolderImage.make(
             of: ["blobs"], in: checkpoint, at: replacement.newPath, seams.fileSystem)
         try replacement.commit(keepingOld: keepingOld)

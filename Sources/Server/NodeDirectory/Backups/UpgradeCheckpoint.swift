@@ -70,6 +70,9 @@ package enum UpgradeCheckpoint {
         let files = seams.fileSystem
         try FolderImage.make(of: ["tree", "log", "blobs"], in: directory, at: path, files)
         try FolderImage.copy(directory + "/SUPERBLOCK", to: path + "/SUPERBLOCK", files)
+        if try files.exists("\(directory)/\(Roster.file)") {
+            try FolderImage.copy("\(directory)/\(Roster.file)", to: "\(path)/\(Roster.file)", files)
+        }
         try files.replace(
             "\(path)/\(timeFile)", with: Array("\(seams.clock.wallMilliseconds())".utf8))
         try files.syncDirectory(path)

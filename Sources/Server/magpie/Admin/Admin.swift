@@ -25,7 +25,8 @@ struct Admin: AsyncParsableCommand {
         subcommands: [
             Server.self, User.self, Conversation.self, Webhook.self, Bot.self,
             Invite.self, Report.self, Settings.self, Status.self, Hot.self,
-            Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
+            Nodes.self, Shards.self, Transfer.self, InviteNode.self, AddNode.self, RemoveNode.self,
+            ReplaceNode.self,
             LabelNode.self, Placement.self, Plan.self, SplitShard.self, Relays.self,
             NewKey.self, Media.self, Retention.self, Erasure.self, Flush.self,
         ])
@@ -131,6 +132,9 @@ extension ServerStatus: ShownAnswer {
         let down = shards.filter {
             !$0.voters.isEmpty && $0.voters.count(where: reached.contains) * 2 <= $0.voters.count
         }
+        if !down.isEmpty, (nodes ?? []).contains(where: { !$0.connected && $0.refusal != nil }) {
+            return ["other nodes run, but not together with this one: see the reasons above"]
+        }
         if let voters = down.first?.voters {
             let remedy =
                 "no majority of the voters \(list(voters)) can be reached: start them, "
@@ -203,7 +207,8 @@ private func table(of nodes: [NodeStatus]) -> [String] {
             ?? (!node.connected
                 ? "unreachable" : node.leaving ? "leaving" : node.ready ? "ready" : "not ready")
         let labels: [String] = [
-            node.region.map { "region " + $0 }, node.zone.map { "zone " + $0 }, node.role,
+            node.region.map { "region " + $0 }, node.zone.map { "zone " + $0 },
+            node.joining == true ? "no vote yet" : node.role,
         ].compactMap(\.self)
         let site = labels.isEmpty ? "" : "  (\(labels.joined(separator: ", ")))"
         lines.append(

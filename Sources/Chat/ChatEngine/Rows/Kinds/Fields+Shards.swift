@@ -1,3 +1,4 @@
+import Bytes
 import ChatModel
 
 // The fields of the rows about shards and the cluster.
@@ -21,7 +22,16 @@ extension ClusterKey: FieldRecord {
 
 extension ClusterMap: FieldRecord {
     var fields: Fields {
-        ["epoch": epoch, "nodes": nodes, "layout": layout]
+        ["epoch": epoch, "nodes": nodes, "layout": layout, "invitations": invitations]
+    }
+}
+
+extension NodeInvitation: FieldRecord {
+    var fields: Fields {
+        [
+            "id": name.asWord, "issuer": issuer, "expiresAtMs": expiresAtMs.asTime,
+            "replaces": replaces, "usedBy": usedBy,
+        ]
     }
 }
 
@@ -30,7 +40,8 @@ extension ClusterMap.Node: FieldRecord {
         [
             "number": number, "peerAddress": peerAddress.asWord, "url": url.asWord,
             "isLeaving": isLeaving, "region": site.region.asWord, "zone": site.zone.asWord,
-            "isStandby": site.isStandby,
+            "isStandby": site.isStandby, "fingerprint": Hex.encode(fingerprint).asWord,
+            "isJoining": isJoining,
         ]
     }
 }
