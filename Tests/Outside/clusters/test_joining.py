@@ -18,7 +18,6 @@ from keeping import Chat, admin, await_log, back_up, files_in, grep, magpie
 from machine import Machine
 from people import Site
 from servers import free_port, wait_until
-from test_spread_rows import spread
 from zones import meanwhile, send
 
 OWN_KEY = "own-key.magpie"
@@ -424,7 +423,8 @@ def test_a_recovered_node_waits_beside_its_old_cluster_and_takes_survivors_back(
     second.stop()
     magpie("recover", "--data", second.data, "--join", "--yes")
     second.start()
-    second.await_ready()
+    for node in (second, third):
+        node.await_ready()
     heir = joiners.machine(1)
     heir.join(invite(third, "--replace", "1")[0])
     wait_until(lambda: voters(third) == {(1, 2, 3)}, "all vote again")
@@ -434,7 +434,8 @@ def test_a_recovered_node_waits_beside_its_old_cluster_and_takes_survivors_back(
 @pytest.mark.slow
 def test_a_spread_cluster_counts_on_a_new_node_only_once_it_runs(joiners):
     nodes = joiners.grow(joiners.server(shards=4))
-    spread(nodes)
+    admin(nodes[0], "placement", "set", "--replicas", "3")
+    wait_until(lambda: nodes[0].plan()["files"], "the files are spread", 60)
     chat, fourth = Chat(nodes[0].site), joiners.machine(4)
     command, _ = invite(nodes[0])
     # The cluster admits it, and then it cannot write its settings.
@@ -446,8 +447,9 @@ def test_a_spread_cluster_counts_on_a_new_node_only_once_it_runs(joiners):
 
     nodes[2].start()
     fourth.join(command)
+    nodes[2].await_ready()
     wait_until(
-        lambda: any(4 in shard["voters"] for shard in nodes[0].ask("shards")[2:]),
+        lambda: any(4 in share["nodes"] for share in nodes[0].plan()["files"]),
         "the new node has a share",
         120,
     )
