@@ -54,6 +54,7 @@ extension SimulationRun {
         member.kill()
         member.isCorrupt = true
         world.replicas.wiped(member.number)
+        world.holdings?.reverted(member.number)
         if let clone {
             clone.takeOver()
             pass(ms: 5_000) { clone.hasStopped }

@@ -34,6 +34,11 @@ final class HoldingChecker: @unchecked Sendable {
 
     init(world: SimulatedWorld) { self.world = world }
 
+    /// A node's disk was set back on purpose, so it has broken its promises.
+    func reverted(_ node: NodeNumber) {
+        for place in seen.keys where place.node == node { seen[place]?.promised = [:] }
+    }
+
     /// A name never returns with less than it promised, in whichever process.
     func saw(_ replica: Replica, of shard: ShardID, in store: ShardStore) {
         let (node, stage) = (store.cluster.node, Self.stage(of: shard, in: store))
