@@ -20,8 +20,8 @@ class JoinedNode(ZoneNode):
 
     def options(self) -> list[Word]:
         """What `magpie join` is told about this machine."""
-        own: list[Word] = ["--data", self.data, "--peer", self.peer, "--listen", f"127.0.0.1:{self.port}"]
-        return [*own, "--memory", "64", "--backups", "off"]
+        addresses = ["--peer", self.peer, "--listen", f"127.0.0.1:{self.port}"]
+        return ["--data", self.data, *addresses, "--memory", "64", "--backups", "off"]
 
     def _run(self, *words: Word) -> None:
         with self.log.open("ab") as log:

@@ -37,10 +37,11 @@ package struct Joiner: Sendable {
         let found = try LinuxFileSystem().listIfPresent(directory).filter { name in
             !own.contains { [$0, $0 + ".new", $0 + ".next", $0 + ".bak"].contains(name) }
         }
-        guard found.isEmpty else {
+        if let name = found.first {
             throw ConfigurationError(
-                "\(directory) is not empty, and a node joins without data of its own: stop any "
-                    + "server that uses it and move it away, or choose another --data")
+                "\(directory) is not empty (it has \(name.escaped)), and a node joins without "
+                    + "data of its own: stop any server that uses it and move it away, or choose "
+                    + "another --data")
         }
         nodeKey = try NodeKeys(in: directory).nodeKey() ?? NodeKeys.makeNodeKey()
         call = JoinCall(as: try PeerIdentity(pem: nodeKey, authorities: []))
