@@ -47,7 +47,7 @@ def outage(zones):
 @pytest.mark.slow
 def test_a_deletion_that_took_effect_is_not_called_refused(zones, outage):
     _, _, asked, ada, ben = outage
-    assert ada.status("DELETE", "/v1/me", {"password": PASSWORD, "eraseMessages": True}) < 300
+    assert ada.status("DELETE", "/v1/me", {"password": PASSWORD, "eraseMessages": True}) == 202
     assert ada.status("GET", "/v1/me") == 401
     assert "refused:" not in asked.log.read_text()
     zones.start()

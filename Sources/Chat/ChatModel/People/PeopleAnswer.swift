@@ -1,6 +1,8 @@
 /// The answer to a ``PeopleRequest`` or an ``OperatorRequest``.
 package enum PeopleAnswer: Equatable, Sendable {
     case done
+    /// An account is deleted, but has not left all conversations yet. The rest follows by itself.
+    case underWay
     case account(AccountView)
     case accounts(ListView<AccountView>)
     case password(username: String, String)

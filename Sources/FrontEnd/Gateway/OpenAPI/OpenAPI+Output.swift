@@ -26,6 +26,7 @@ extension OpenAPI {
         }
 
         static let noContent = empty(.noContent)
+        static let accepted: Output = Output(status: 202, content: ["application/json": .object])
         static let redirect = empty(.found).with("Location")
         static let unauthenticated = refusal(.unauthenticated)
         static let forbidden = refusal(.permissionDenied)

@@ -31,7 +31,8 @@ extension Routes {
                 .change($1.name, .delete(erasesMessages: try flag($0, "eraseMessages")))
             }
             .named(
-                "deleteAccount", .operators, takes: [.flag("eraseMessages")], gives: [.noContent]),
+                "deleteAccount", .operators, takes: [.flag("eraseMessages")],
+                gives: [.noContent, .accepted]),
             operate(.post, "/admin/users/:name/reset-password") { .resetPassword($1.name) }
                 .named("resetPassword", .operators, takes: [], gives: [.ok(.newSession)]),
             change("/admin/users/:name/sign-out", .signOut)

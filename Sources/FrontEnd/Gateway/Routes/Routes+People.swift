@@ -14,7 +14,7 @@ extension Routes {
             ask(.delete, "/v1/me") { request, _ in try await peopleBody(request).deletion() }
                 .named(
                     "deleteMe", .user, takes: [.body(.accountDeletion).optional],
-                    gives: [.noContent]),
+                    gives: [.noContent, .accepted]),
             ask(.get, "/v1/friends") { request, _ in .friends(try listing(request)) }
                 .named("listFriends", .user, takes: [paging], gives: [.ok(.friends)]),
             ask(.put, "/v1/friends/:user") { .relate(try $1.identifier("user"), .friend(true)) }
@@ -136,7 +136,7 @@ extension Routes {
         by identity: Identity?
     ) -> Response {
         if case .done = found { return Self.noContent }
-        var status = HTTPResponse.Status.ok
+        var status: HTTPResponse.Status = found == .underWay ? .accepted : .ok
         if case .invitation = found, request.method == .post { status = .created }
         return reply(request, status, by: identity) {
             $0.people(found, base: host.outsideURL ?? baseURL(context))

@@ -22,7 +22,7 @@ extension HTTPAnswerEncoder {
 
     private func message(_ answer: PeopleAnswer, _ base: String) -> any SwiftProtobuf.Message {
         switch answer {
-        case .done: return WireDone()
+        case .done, .underWay: return WireDone()
         case .account(let view): return account(view)
         case .secondFactor(let view): return secondFactor(view)
         case .invitation(let view): return invite(view, base)

@@ -23,8 +23,17 @@ package final class AccountChanges: Sendable {
         self.work = work
     }
 
-    /// Changes an account; answers once the change holds on every node, and in every conversation
-    /// that is not down.
+    /// Deletes an account. It is gone whatever becomes of its chores, which stay due, so the answer
+    /// tells whether they are done.
+    func delete(_ user: UserID, erasingMessages: Bool, answer: @escaping Answer<PeopleAnswer>) {
+        let deleted: Answer<Void> = unlessRefused(answer) { [self] in
+            doChores(of: user) { answer(.success((try? $0.get()) == nil ? .underWay : .done)) }
+        }
+        change(user, .delete(erasesMessages: erasingMessages), answer: deleted)
+    }
+
+    /// Changes an account; answers once the change holds on every node. The chores of a deletion
+    /// are left to ``delete(_:erasingMessages:answer:)``.
     func change(_ user: UserID, _ change: AccountChange, answer: @escaping Answer<Void>) {
         var commands = [PeopleCommand.account(user, change)]
         switch change {
@@ -35,8 +44,8 @@ package final class AccountChanges: Sendable {
         }
         shards.propose(inTurn: commands.map(Command.people), orRefuse: answer) { [self] in
             switch change {
-            case .setDisabled(true): shards.afterLeases { answer(.success(())) }
-            case .delete, .endGuest:
+            case .setDisabled(true), .delete: shards.afterLeases { answer(.success(())) }
+            case .endGuest:
                 // The account is gone whatever becomes of its chores, which stay due.
                 shards.afterLeases { [self] in doChores(of: user) { _ in answer(.success(())) } }
             case .setWriters: doChores(of: user, answer: afterChange(answer))

@@ -159,7 +159,8 @@ package final class Profiles: ProfilePort {
 
     /// Deletes the asker's account, if the password is theirs.
     func deleteAccount(
-        _ identity: Identity, password: String, erasesMessages: Bool, answer: @escaping Answer<Void>
+        _ identity: Identity, password: String, erasesMessages: Bool,
+        answer: @escaping Answer<PeopleAnswer>
     ) {
         let user = identity.user
         shards.read(.slots([user.slot]), by: identity, orRefuse: answer) { queries in
@@ -170,7 +171,7 @@ package final class Profiles: ProfilePort {
             }
         } then: { [self] in
             passwords.check(password, "password", of: identity, orRefuse: answer) { [self] in
-                accounts.change(user, .delete(erasesMessages: erasesMessages), answer: answer)
+                accounts.delete(user, erasingMessages: erasesMessages, answer: answer)
             }
         }
     }

@@ -94,8 +94,10 @@ package final class OperatorCalls: OperatorPort {
         default: break
         }
         return .run { [self] answer in
+            if case .delete(let erasesMessages) = change {
+                return accounts.delete(user, erasingMessages: erasesMessages, answer: answer)
+            }
             let show: Answer<Void> = unlessRefused(answer) { [self] in
-                if case .delete = change { return answer(.success(.done)) }
                 shards.read(.any, for: .node, afterChange(answer)) { [quota] in
                     try $0.accountAnswer(user, quota)
                 }

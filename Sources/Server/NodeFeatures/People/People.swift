@@ -57,10 +57,8 @@ package final class People: PeoplePort {
         case .account: return .answer(try queries.accountAnswer(user, quotas.media))
         case .deleteAccount(let password, let erasesMessages):
             return .run { [self] answer in
-                profiles.deleteAccount(identity, password: password, erasesMessages: erasesMessages)
-                {
-                    answer($0.map { .done })
-                }
+                profiles.deleteAccount(
+                    identity, password: password, erasesMessages: erasesMessages, answer: answer)
             }
         case .secondFactor(let asked): return try secondFactors.plan(asked, by: identity, queries)
         case .findUsers(let listing):

@@ -30,7 +30,12 @@ extension Admin {
         func change(
             _ request: AdminRequest, seconds: Int64 = Fetch.usualSeconds, saying sentence: String
         ) async throws {
-            let body = try await access.find().ask(request, seconds: seconds)
+            let server = try await access.find()
+            let answer = try await server.answer(request, seconds: seconds)
+            let body = try server.accepted(answer)
+            if answer.status == 202 {
+                say("some conversations cannot be reached now, and follow by themselves later")
+            }
             guard json else { return Swift.print(sentence.escaped) }
             Self.print(
                 json: body.isEmpty ? Data(try AdminAnswer.text(of: AdminAnswer.Done()).utf8) : body)

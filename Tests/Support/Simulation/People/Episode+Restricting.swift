@@ -25,7 +25,7 @@ extension Episode {
             if case .answer(.failure(.olderNodes)) = outcome {
                 world.marks.reach(.restrictionEarly)
             }
-            done(outcome.value != nil)
+            done(outcome.value != nil && outcome.value != .underWay)
         }
     }
 
