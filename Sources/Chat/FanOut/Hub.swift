@@ -80,7 +80,8 @@ package struct Hub {
         _ endpoint: SessionEndpoint, user: UserID, device: DeviceID
     ) -> Bool {
         if admit(endpoint, user: user, device: device) { return true }
-        let event = SharedEvent(.closed(.internal))
+        let event = SharedEvent(
+            .closed(seats[user]?.count ?? 0 < limits.endpointsPerUser ? .drain : .rateLimited))
         endpoint.loop.deliver([Delivery(event: event, slots: [endpoint.slot])])
         return false
     }

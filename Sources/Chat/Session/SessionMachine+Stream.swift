@@ -16,6 +16,12 @@ extension SessionMachine {
             if identity?.user == user { close(.accountDisabled) }
             return
         case .closed(let code):
+            if code == .rateLimited {
+                let most = HubLimits().endpointsPerUser
+                let detail = "an account may have \(most) sockets at one node: close another first"
+                let error = ServiceError(.rateLimited, detail, retryAfterMs: bounds.crowdedMs)
+                send(.error(error), id: resume?.isReadySent == true ? nil : resume?.authID)
+            }
             close(code, waitMs: code.isResumable ? bounds.crowdedMs : 0)
             return
         case .missed:

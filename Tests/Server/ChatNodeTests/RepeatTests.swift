@@ -94,7 +94,7 @@ import Testing
                 .attach(ann), from: SessionEndpoint(loop: inbox, slot: slot))
         }
         world.pass(.milliseconds(100))
-        let closed = (1...66).filter { inbox.bodies($0).contains(.closed(.internal)) }
+        let closed = (1...66).filter { inbox.bodies($0).contains(.closed(.rateLimited)) }
         #expect(closed == [65, 66])
 
         let done = world.call { $0.ports.signIns.signOut(ann, device: ann.device, answer: $1) }
