@@ -102,13 +102,7 @@ final class PeerConnection: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         // A connection that breaks says nothing about the peer; TLS that does not come about does.
         if phase == .greeting, !(error is IOError), !(error is ChannelError) {
-            let remedy =
-                hasOwnKey
-                ? "each node needs the key with which it joined the cluster"
-                : "both nodes need certificates of the same cluster authority that are valid now"
-            loop.refused(
-                number,
-                "TLS with \(place) failed: \(PeerRules.forPeople("\(error)", 256)); \(remedy)")
+            loop.refused(number, PeerRules.failureOfTLS(with: place, hasOwnKey: hasOwnKey, error))
         }
         close()
     }

@@ -54,7 +54,8 @@ enum PeerRules {
         PeerRefusal(
             code: .unknownNode,
             text: "node \(own.node) does not list node \(node): stop node \(node) if it was "
-                + "removed. If it has just joined, this passes")
+                + "removed. If it has joined lately, this passes once node \(own.node) reaches a "
+                + "node that it knows")
     }
 
     /// The refusal of a node whose key is not the one that the cluster's map lists.
@@ -91,6 +92,20 @@ enum PeerRules {
         code: .version,
         text: "these two nodes run releases that don't form a cluster together: "
             + "stop all nodes, then start the new release on every one")
+
+    /// Why TLS did not come about. The library's own text has paths of the build, so only the name
+    /// of its reason is shown.
+    static func failureOfTLS(with place: String, hasOwnKey: Bool, _ error: any Error) -> String {
+        guard !hasOwnKey else {
+            return "\(place) and this node do not know each other's keys. If this lasts, another "
+                + "server runs there, as after a restore, or one of the two was replaced: stop the "
+                + "outdated one, move its data directory away, and let it join again"
+        }
+        let reason = "\(error)".split { !$0.isUppercase && $0 != "_" && !$0.isNumber }
+            .last { $0.count > 8 && $0.contains("_") }
+        return "TLS with \(place) failed" + (reason.map { " (\($0.prefix(64)))" } ?? "")
+            + "; both nodes need certificates of the same cluster authority that are valid now"
+    }
 
     /// The refusal of a second process with the data directory of one that is connected.
     static func cloneRefusal(_ node: NodeNumber) -> PeerRefusal {
