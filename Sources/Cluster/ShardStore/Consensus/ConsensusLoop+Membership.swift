@@ -82,7 +82,9 @@ extension ConsensusLoop {
                 }
             }
             let hasFiles = cluster.map.replicaSets.contains { $0.nodes.contains(node.number) }
-            if !isHeld, !hasFiles { events.left(node.number) }
+            // It has a load until it has seen that its files are sound elsewhere.
+            let isBusy = cluster.peer(node.number)?.gossip?.load ?? 0 > 0
+            if !isHeld, !hasFiles, !isBusy { events.left(node.number) }
         }
     }
 
@@ -124,7 +126,8 @@ extension ConsensusLoop {
             isUpToDate: { $0 == replica.id || self.isUpToDate($0, replica) },
             knowsMap: { self.cluster.peer($0)?.gossip?.mapEpoch ?? 1 >= map.epoch },
             mayBecomeVoter: cluster.mayBecomeVoter, isStillServing: isStillServing,
-            isSurplus: { !holders.contains($0) && !self.cluster.sources(of: shard).contains($0) })
+            isSurplus: { !holders.contains($0) && !self.cluster.sources(of: shard).contains($0) },
+            isAcquainted: cluster.isAcquainted)
         switch group.nextStep {
         case nil: return false
         case .handOver: return moveAway(shard, replica)

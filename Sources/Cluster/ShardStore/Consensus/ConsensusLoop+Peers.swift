@@ -18,6 +18,8 @@ extension ConsensusLoop {
                         + "data: it gets none until it runs that of the others")
             }
             events.notice("node \(hello.node) is connected")
+            // A node that has missed a change of keys or addresses cannot call back to ask for it.
+            if cluster.epoch > 1 { _ = cluster.send(.map(cluster.map), to: hello.node) }
             holdings.report()
             events.channel(hello.node)
         case .disconnected(let node, _):

@@ -37,6 +37,8 @@ package final class ClusterLinks: Sendable {
         var shards: Int
         var health: Health = Health()
         var filled: Set<NodeNumber> = []
+        /// The nodes that each peer was heard to reach, with the fingerprints that they had then.
+        var acquaintances: [NodeNumber: [NodeNumber: [UInt8]]] = [:]
         var holdingChanges = 0
         /// The highest by which a shard goes here.
         var level = ShardLevel.first
@@ -157,6 +159,16 @@ package final class ClusterLinks: Sendable {
         }
     }
 
+    /// Whether a voter is known to take a node's calls. One that has missed a join refuses the
+    /// newcomer, and can hear of it only from a node that it knows.
+    package func isAcquainted(_ voter: NodeNumber, with node: NodeNumber) -> Bool {
+        state.withLock { state in
+            if state.map.epoch == 1 || [own.node, node].contains(voter) { return true }
+            let listed = state.map.nodes.first { $0.number == node }?.fingerprint
+            return state.acquaintances[voter]?[node] == listed
+        }
+    }
+
     /// Whether the programs of this node and of another both know a level, and so its frames.
     package func shares(_ level: ShardLevel, with node: NodeNumber) -> Bool {
         newest >= level && peer(node)?.newest ?? .first >= level
@@ -176,6 +188,9 @@ package final class ClusterLinks: Sendable {
             }
             if state.map.replicaSets.isEmpty != map.replicaSets.isEmpty { state.filled = [] }
             state.map = map
+            let listed = map.nodes.map(\.number)
+            state.acquaintances = state.acquaintances.filter { listed.contains($0.key) }
+                .mapValues { $0.filter { listed.contains($0.key) } }
             state.layout = Planner.layout(of: map, shards: state.shards)
             return true
         }
@@ -330,6 +345,10 @@ package final class ClusterLinks: Sendable {
     func note(_ gossip: Gossip, of node: NodeNumber, wallMs: Milliseconds) {
         state.withLock { state in
             state.peers[node]?.gossip = gossip
+            for other in state.map.nodes
+            where gossip.health?.reached.contains(other.number) ?? true {
+                state.acquaintances[node, default: [:]][other.number] = other.fingerprint
+            }
             state.peers[node]?.clockOffsetMs =
                 Int64(clamping: gossip.wallMs) - Int64(clamping: wallMs)
         }

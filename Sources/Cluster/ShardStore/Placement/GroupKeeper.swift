@@ -26,6 +26,8 @@ struct GroupKeeper {
     let isStillServing: (NodeNumber) -> Bool
     /// Whether a node that stays is to be without this shard, and has stopped reading its replica.
     var isSurplus: (NodeNumber) -> Bool = { _ in false }
+    /// See ``ClusterLinks/isAcquainted(_:with:)``.
+    var isAcquainted: (_ voter: NodeNumber, _ node: NodeNumber) -> Bool = { _, _ in true }
 
     var nextStep: Step? { admission ?? returnOfVote ?? changeOfVoters ?? departure }
 
@@ -41,8 +43,18 @@ struct GroupKeeper {
         }
     }
 
+    /// Any majority must be able to serve, so all voters that stay must take a new voter's calls.
+    private func isKnownToAll(_ new: ReplicaID) -> Bool {
+        voters.map(node).filter(wanted.contains).allSatisfy { isAcquainted($0, node(new)) }
+    }
+
+    /// A node with a certificate is known by its number. Any other may have a new key.
     private var returnOfVote: Step? {
-        caughtUp.first { voters.map(node).contains(node($0)) }.map { new in
+        let certified = map.nodes.filter(\.fingerprint.isEmpty).map(\.number)
+        return caughtUp.first {
+            voters.map(node).contains(node($0))
+                && (certified.contains(node($0)) || isKnownToAll($0))
+        }.map { new in
             .change(
                 voters: voters.filter { node($0) != node(new) } + [new],
                 learners: learners.filter { $0 != new })
@@ -52,7 +64,9 @@ struct GroupKeeper {
     /// Voters that survive a zone are exchanged in one step. On the way from three to five, four
     /// would have two in one zone, for as long as the fifth takes to copy its files.
     private var changeOfVoters: Step? {
-        let newcomers = caughtUp.filter { wanted.contains(node($0)) && mayBecomeVoter(node($0)) }
+        let newcomers = caughtUp.filter {
+            wanted.contains(node($0)) && mayBecomeVoter(node($0)) && isKnownToAll($0)
+        }
         let voting = map.nodes.filter { voters.map(node).contains($0.number) }
         if let new = newcomers.first,
             !FailureDomain.allCases.contains(where: { $0.isSurvived(by: voting) })

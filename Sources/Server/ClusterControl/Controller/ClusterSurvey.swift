@@ -87,8 +87,8 @@ struct ClusterSurvey {
         let scope = isPartial ? " in shard \(names)" : ""
         let margin =
             spare < 0
-            ? "No majority is left\(scope). If the voters are lost for good, see "
-                + "'magpie recover --help'."
+            ? "No majority is left\(scope). Start the voters. If they are lost for good, see "
+                + "docs/operate/clusters.md#quorum-is-lost."
             : "The loss of one more voter stops the service\(scope)."
         return (voters.count < 3 ? [few] : []) + away + (away.isEmpty || spare > 0 ? [] : [margin])
     }
@@ -150,9 +150,13 @@ struct ClusterSurvey {
         let purpose =
             lacksVote
             ? "the placement needs its vote" : "it still lacks rows or files"
+        let away = layout.voters.first { $0 != number && !view.alive.contains($0) }
+        let wait =
+            lacksVote ? away.map { "; a new node waits until node \($0) is back or gone" } : nil
         return Step(
             action: lacksVote ? "node \(number) catches up and votes" : "node \(number) catches up",
-            reason: purpose + (report?.isConnected == true ? "" : "; it is not connected yet"),
+            reason: purpose
+                + (report?.isConnected == true ? wait ?? "" : "; it is not connected yet"),
             bytes: rows + files,
             seconds: rows / StoreLimits.snapshotBytesPerSecond + files
                 / max(1, view.fileBytesPerSecond))
@@ -161,7 +165,10 @@ struct ClusterSurvey {
     private func departure(of node: ClusterMap.Node) -> Step? {
         let number = node.number
         if node.isLeaving {
-            return Step(action: "node \(number) leaves", reason: "an operator removes it")
+            let unread = nodes.compactMap(\.media?.unverifiedBytes).max() ?? 0
+            let wait =
+                unread > 0 ? "; the others verify \(unread / 1_000_000) MB of files first" : ""
+            return Step(action: "node \(number) leaves", reason: "an operator removes it" + wait)
         }
         guard shards.contains(where: { $0.voters.contains(number) && !shouldVote(number, in: $0) })
         else { return nil }

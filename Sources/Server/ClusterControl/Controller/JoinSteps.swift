@@ -5,7 +5,8 @@ import Replication
 ///
 /// They first need the rows and files that they are to keep. Even then, their votes must not make
 /// the cluster depend on any single node, because a join may be abandoned. So the second node waits
-/// for the third.
+/// for the third. Nor do they vote while a voter is away: it has not heard of them, so it could not
+/// form a majority with them.
 struct JoinSteps {
     let view: ClusterView
 
@@ -18,6 +19,10 @@ struct JoinSteps {
             let voters = staying.filter(\.isCandidate).map(\.number) + newcomers
             return (voters.count(where: view.alive.contains) - 1) * 2 > voters.count
         }
+        let away = staying.first { $0.isCandidate && !view.alive.contains($0.number) }
+        // In other clusters a newcomer takes a lost node's share, and ``GroupKeeper`` guards votes.
+        let addsVotes =
+            view.layout.voters.count < ShardLayout.votersMax && !view.layout.policy.spreadsFiles
         return joining.map { node in
             let action = ClusterPlan.Step.action(ofJoining: node)
             guard filled.contains(node) else {
@@ -27,12 +32,11 @@ struct JoinSteps {
                     : "it is not connected: start it, run its 'magpie join' again, or remove it"
                 return ClusterPlan.Step(action: action, reason: reason)
             }
-            if survivesLoss(with: filled) {
+            if survivesLoss(with: filled), away == nil || !addsVotes {
                 return ClusterPlan.Step(
                     action: action, reason: "it has all data", order: .endJoining(filled))
             }
-            if let away = staying.first(where: { $0.isCandidate && !view.alive.contains($0.number) }
-            ) {
+            if let away {
                 let reason = "node \(away.number) is away: start, replace or remove that first"
                 return ClusterPlan.Step(action: action, reason: reason)
             }

@@ -56,6 +56,21 @@ import Testing
         #expect(keeper.nextStep == .change(voters: voters, learners: []))
     }
 
+    @Test("A newcomer gets no vote while a voter that stays has not heard of it")
+    func unknownNewcomer() {
+        func step(wanted: [UInt16]) -> GroupKeeper.Step? {
+            GroupKeeper(
+                map: ClusterMap(sites: "- - - -"), wanted: wanted,
+                configuration: Configuration(voters: ids([1, 2, 3]), learners: ids([4])),
+                leader: ids([1])[0], present: ids([1, 2, 4]), isUpToDate: { $0 != ids([3])[0] },
+                knowsMap: { _ in true }, mayBecomeVoter: { _ in true },
+                isStillServing: { _ in false }, isAcquainted: { voter, _ in voter != 3 }
+            ).nextStep
+        }
+        #expect(step(wanted: [1, 2, 3, 4]) == nil)
+        #expect(step(wanted: [1, 2, 4]) == .change(voters: ids([1, 2, 3, 4]), learners: []))
+    }
+
     @Test("No vote is taken away if the rest would have no majority")
     func majority() { #expect(step("a b c a b", wanted: [1, 2], filled: [], dead: [2]) == nil) }
 }
