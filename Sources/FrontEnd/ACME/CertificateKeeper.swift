@@ -23,6 +23,8 @@ package final class CertificateKeeper: Sendable {
         package var folder: String
         /// At least 32 secret bytes, equal on all nodes of a cluster.
         package var accountSeed: [UInt8]
+        /// A certificate that was obtained under another number may have leaked, and is replaced.
+        package var generation: UInt64 = 0
 
         package init(
             domains: [String], directory: String, email: String? = nil,
@@ -106,18 +108,32 @@ package final class CertificateKeeper: Sendable {
         }
     }
 
+    /// Shows the kept certificate, if there is one, and asks for none.
+    package func showKept() async {
+        _ = await showKept(for: (try? DomainNames.checked(configuration.domains)) ?? [])
+    }
+
+    private func showKept(for names: [String]) async -> (KeptCertificate, CertificateFacts)? {
+        guard let kept = await folder.read(.certificate, as: KeptCertificate.self),
+            let facts = kept.facts, !Set(names).isDisjoint(with: facts.names)
+        else { return nil }
+        onCertificate(kept.chain, kept.key)
+        return (kept, facts)
+    }
+
     private func keep(_ names: [String]) async throws {
         let jitter = surroundings.random.word()
         var renewal: Int64 = 0
-        if let kept = await folder.read(.certificate, as: KeptCertificate.self),
-            let facts = kept.facts, !Set(names).isDisjoint(with: facts.names)
+        var attempts = await rememberedAttempts(for: names)
+        if let (kept, facts) = await showKept(for: names), Set(names).isSubset(of: facts.names),
+            kept.directory == configuration.directory
         {
-            onCertificate(kept.chain, kept.key)
-            if kept.directory == configuration.directory, Set(names).isSubset(of: facts.names) {
+            if kept.generation ?? 0 == configuration.generation {
                 renewal = kept.renewal(facts, jitter: jitter)
+            } else if attempts.failures == 0 {
+                attempts = Attempts(directory: configuration.directory, names: names)
             }
         }
-        var attempts = await rememberedAttempts(for: names)
         while true {
             let now = surroundings.now
             let left = max(renewal - now, attempts.secondsLeft(now: now))
@@ -205,7 +221,8 @@ package final class CertificateKeeper: Sendable {
         }
         await client.shutdown()
         let new = KeptCertificate(
-            directory: configuration.directory, received: surroundings.now, chain: chain, key: key)
+            directory: configuration.directory, received: surroundings.now, chain: chain, key: key,
+            generation: configuration.generation)
         guard let facts = new.facts, Set(names).isSubset(of: facts.names),
             facts.validUntil > surroundings.now
         else {

@@ -11,6 +11,8 @@ struct KeptCertificate: Codable, Sendable {
     let chain: String
     /// PEM.
     let key: String
+    /// See ``CertificateKeeper/Configuration/generation``; nil stands for 0.
+    var generation: UInt64?
 
     /// What it says; nil when it can't be used.
     var facts: CertificateFacts? { try? CertificateFacts(chain: chain, key: key) }

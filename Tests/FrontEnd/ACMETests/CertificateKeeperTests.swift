@@ -34,15 +34,17 @@ import Testing
         /// Runs the server until the machine's time is up; gives what it had to say.
         func run(
             _ domains: [String] = ["chat.example"], on machine: TestMachine,
-            directory: String? = nil
+            directory: String? = nil, generation: UInt64 = 0
         ) async -> [String] {
             let lines = Mutex<[String]>([])
             let log = LogLines { line in lines.withLock { $0.append(line) } }
+            var wish = CertificateKeeper.Configuration(
+                domains: domains, directory: directory ?? authority.directory,
+                email: "a@chat.example", folder: folder,
+                accountSeed: [UInt8](repeating: 7, count: 32))
+            wish.generation = generation
             let keeper = CertificateKeeper(
-                .init(
-                    domains: domains, directory: directory ?? authority.directory,
-                    email: "a@chat.example", folder: folder,
-                    accountSeed: [UInt8](repeating: 7, count: 32)),
+                wish,
                 group: MultiThreadedEventLoopGroup.singleton,
                 logger: Logger(label: "acme") { _ in log },
                 surroundings: machine.surroundings
@@ -109,6 +111,16 @@ import Testing
             _ = await server.run(on: machine)
             #expect(server.certificates() == first)
             #expect(authority.requestCount == count)
+        }
+    }
+
+    @Test("After a new key of the cluster the certificate is replaced at once, and only once")
+    func newGeneration() async throws {
+        try await Self.withServer(days: 1) { server, authority, _ in
+            for (generation, orders) in [(0, 1), (3, 2), (3, 2)] {
+                _ = await server.run(on: TestMachine(seconds: 30), generation: UInt64(generation))
+                #expect(authority.orderTimes.count == orders)
+            }
         }
     }
 
