@@ -106,6 +106,12 @@ package final class PeerLink: PeerTransport {
         loop.eventLoop.execute { loop.setFingerprints(fingerprints) }
     }
 
+    /// Gives the node's own keys, newest first. It uses the one that the fingerprints list.
+    package func setKeys(_ keys: [PeerIdentity]) {
+        let loop = loop
+        loop.eventLoop.execute { loop.keys = keys }
+    }
+
     /// From now on `taker` answers machines that ask to join.
     package func takeJoins(by taker: @escaping JoinCall.Taker) {
         let loop = loop

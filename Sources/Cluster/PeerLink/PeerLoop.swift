@@ -29,6 +29,10 @@ final class PeerLoop: @unchecked Sendable {
     var generator: SplitMix64
 
     var joinTaker: JoinCall.Taker?
+    /// This node's own keys, newest first; none if the configured identity is the only one.
+    var keys: [PeerIdentity] = []
+    /// How often each peer has refused this node's key since it last took one.
+    private var keyRefusals: [NodeNumber: Int] = [:]
     private(set) var fingerprints: [NodeNumber: [UInt8]] = [:]
 
     private var hello: (@Sendable () -> PeerHello)?
@@ -192,14 +196,28 @@ final class PeerLoop: @unchecked Sendable {
     func install(_ connection: PeerConnection, in channel: any Channel) throws {
         eventLoop.assertInEventLoop()
         let pipeline = channel.pipeline.syncOperations
+        let choices = keyChoices
         switch connection.role {
         case .accepted:
-            try configuration.tls?.addServer(to: channel) { connection.hasOwnKey = true }
+            // A node that nobody reaches may have missed that the map lists its newest key.
+            let triesNewest = accepted.isEmpty && generator.next() & 1 == 1
+            let identity = (triesNewest ? keys.first : nil) ?? choices.first
+            try identity?.addServer(to: channel) { connection.hasOwnKey = true }
         case .dialed(let node, _):
             connection.hasOwnKey = fingerprints[node] != nil
-            try configuration.tls?.addClient(to: pipeline, expecting: fingerprints[node])
+            let turn = connection.kind == .main ? keyRefusals[node] ?? 0 : 0
+            try choices.dropFirst(turn % max(1, choices.count)).first?
+                .addClient(to: pipeline, expecting: fingerprints[node])
         }
         try pipeline.addHandler(connection)
+    }
+
+    /// The key that the map lists comes first. A peer that was away while it was replaced knows
+    /// only an earlier one, by which this node calls it to bring it the map.
+    private var keyChoices: [PeerIdentity] {
+        if keys.isEmpty { return [configuration.tls].compactMap(\.self) }
+        let listed = hello.flatMap { fingerprints[$0().node] }
+        return keys.filter { $0.fingerprint == listed } + keys.filter { $0.fingerprint != listed }
     }
 
     func add(_ connection: PeerConnection) {
@@ -238,6 +256,7 @@ final class PeerLoop: @unchecked Sendable {
             return
         }
         told = [:]
+        keyRefusals[node] = nil
         reached.withLock { $0[node] = address }
         let bulk = Route(node: node, kind: .bulk)
         if dialers[bulk]?.address != address {
@@ -275,6 +294,7 @@ final class PeerLoop: @unchecked Sendable {
 
     /// Tells if a peer that was dialed does not count this node in.
     func refused(by node: NodeNumber, _ code: RefusalCode) {
+        if code == .certificate { keyRefusals[node, default: 0] += 1 }
         if code == .clusterID { take?(.disowned(by: node, .otherCluster)) }
         if code == .unknownNode { take?(.disowned(by: node, .notListed)) }
     }

@@ -66,9 +66,22 @@ package final class PeerPort: Sendable {
 
     /// The nodes to keep channels to.
     func setPeers(_ peers: [ClusterMap.Node]) {
+        setFingerprints(of: peers)
+        transport.setPeers(peers.map { ($0.number, $0.peerAddress) })
+    }
+
+    /// Goes by the keys in a peer's map, if the frame is one. A node that has no data yet needs
+    /// this when the others have replaced their keys since it was admitted.
+    package func takeFingerprints(from frame: [UInt8]) {
+        guard PeerFrame.isOwn(frame), case .map(let map)? = try? PeerFrame.decode(frame) else {
+            return
+        }
+        setFingerprints(of: map.nodes)
+    }
+
+    private func setFingerprints(of peers: [ClusterMap.Node]) {
         let listed = peers.filter { !$0.fingerprint.isEmpty }.map { ($0.number, $0.fingerprint) }
         transport.setFingerprints(Dictionary(listed) { first, _ in first })
-        transport.setPeers(peers.map { ($0.number, $0.peerAddress) })
     }
 
     func address(of node: NodeNumber) -> String? { transport.address(of: node) }
