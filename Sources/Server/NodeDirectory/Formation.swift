@@ -1,4 +1,4 @@
-import ChatModel
+package import ChatModel
 package import Platform
 package import Replication
 import ShardStore
@@ -27,6 +27,9 @@ package struct Formation: Equatable, Sendable {
     /// The first members of every group, ascending by number.
     package let founders: [Founder]
     package let dataShards: UInt32
+    /// The level that the programs of all first nodes knew, if that was 5 or more. The cluster
+    /// begins there, also if one of them is lost before anything is written.
+    package var level: ShardLevel?
 
     /// Clusters of the first releases have so many, and do not say so.
     package static let firstDataShards: UInt32 = 16

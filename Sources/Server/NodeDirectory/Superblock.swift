@@ -50,7 +50,8 @@ package struct Superblock: Equatable, Sendable {
             writer.write(fixed: founder.number)
             writer.write(fixed: founder.incarnation)
         }
-        writer.write(raw: [UInt8](repeating: 0, count: Self.bodyBytes - 2 - writer.count))
+        writer.write(raw: [UInt8](repeating: 0, count: Self.bodyBytes - 3 - writer.count))
+        writer.write(formation?.level?.rawValue ?? 0)
         writer.write(fixed: formation?.storedShards ?? 0)
         if let names = formation?.names { writer.write(raw: names) }
         writer.write(fixed: Checksum.xxh3(writer.bytes, seed: 2))
@@ -80,7 +81,8 @@ package struct Superblock: Equatable, Sendable {
                 founders.append(
                     .init(number: try reader.readFixed(), incarnation: try reader.readFixed()))
             }
-            _ = try reader.readRaw(bodyBytes - 2 - reader.offset)
+            _ = try reader.readRaw(bodyBytes - 3 - reader.offset)
+            let level = try reader.readByte()
             guard let dataShards = Formation.dataShards(stored: try reader.readFixed()) else {
                 return nil
             }
@@ -89,6 +91,7 @@ package struct Superblock: Equatable, Sendable {
                 block.formation = Formation(
                     cluster: cluster, epoch: epoch, key: key, names: names, founders: founders,
                     dataShards: dataShards)
+                block.formation?.level = level == 0 ? nil : ShardLevel(rawValue: level)
             }
             let sum = Checksum.xxh3(Array(bytes[0..<reader.offset]), seed: 2)
             return try reader.readFixed(UInt64.self) == sum ? block : nil

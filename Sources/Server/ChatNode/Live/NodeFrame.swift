@@ -96,7 +96,9 @@ enum NodeFrame: Equatable, Sendable {
             writer.write(varint: UInt64(founder.number))
             writer.write(varint: founder.incarnation)
         }
-        if formation.storedShards > 0 { writer.write(fixed: formation.storedShards) }
+        guard formation.storedShards > 0 || formation.level != nil else { return }
+        writer.write(fixed: formation.storedShards)
+        if let level = formation.level { writer.write(level.rawValue) }
     }
 
     private static func readFormation(_ reader: inout ByteReader) throws -> Formation? {
@@ -117,12 +119,15 @@ enum NodeFrame: Equatable, Sendable {
         let place = reader.offset
         let isTold = reader.remaining > 0
         let stored: UInt16 = isTold ? try reader.readFixed() : 0
-        guard let dataShards = Formation.dataShards(stored: stored),
-            isTold == (dataShards != Formation.firstDataShards)
+        let level = reader.remaining > 0 ? ShardLevel(rawValue: try reader.readByte()) : nil
+        guard let dataShards = Formation.dataShards(stored: stored), level ?? .safe >= .safe,
+            stored != Formation.firstDataShards, isTold == (stored > 0 || level != nil)
         else { throw DecodeError.invalid(offset: place, what: "number of shards") }
-        return Formation(
+        var formation = Formation(
             cluster: cluster, epoch: epoch, key: key, names: names, founders: founders,
             dataShards: dataShards)
+        formation.level = level
+        return formation
     }
 
     private static func write(_ notes: [PresenceNote], _ writer: inout ByteWriter) {

@@ -33,7 +33,7 @@ package final class ClusterFormation: @unchecked Sendable {
     private let notice: @Sendable (String) -> Void
     private let done: @Sendable (Result<Void, StartFailure>) -> Void
     /// Nodes that said they belong to no cluster, by number.
-    private var unformed: [NodeNumber: UInt64] = [:]
+    private var unformed: [NodeNumber: PeerHello] = [:]
     private var connected: Set<NodeNumber> = []
     /// Why the channels of nodes were refused last.
     private var refusals: [NodeNumber: String] = [:]
@@ -105,7 +105,7 @@ package final class ClusterFormation: @unchecked Sendable {
     }
 
     private static func found(
-        _ directory: DataDirectory, _ others: [Formation.Founder],
+        _ directory: DataDirectory, _ peers: [PeerHello],
         _ configuration: NodeConfiguration, _ seams: NodeSeams
     ) throws {
         try FormerData(in: directory.path, seams.fileSystem).requireNone()
@@ -116,11 +116,15 @@ package final class ClusterFormation: @unchecked Sendable {
         }
         var block = directory.superblock
         let own = Formation.Founder(number: block.number, incarnation: block.incarnation)
+        let others = peers.map { Formation.Founder(number: $0.node, incarnation: $0.incarnation) }
         let map = ClusterMap(epoch: 1, nodes: configuration.cluster?.nodes ?? [])
         let voters = others.isEmpty ? [own.number] : Planner.layout(of: map, shards: 0).voters
         block.formation = Formation(
             founders: ([own] + others).filter { voters.contains($0.number) },
             dataShards: configuration.dataShards, random: seams.random)
+        let level = peers.map { min(ShardLevel(rawValue: $0.level), configuration.newestLevel) }
+            .min()
+        if let level, level >= .safe { block.formation?.level = level }
         try block.write(in: directory.path, seams.fileSystem)
     }
 
@@ -190,21 +194,18 @@ package final class ClusterFormation: @unchecked Sendable {
             case .formationAsk:
                 _ = port.send(NodeFrame.formation(nil).encoded(), to: hello.node)
             case .formation(nil):
-                unformed[hello.node] = hello.incarnation
+                unformed[hello.node] = hello
                 foundIfAllAreHere()
             case .formation(let formation?): adopt(formation)
-            default: break
+            default: port.takeFingerprints(from: bytes)
             }
         }
     }
 
     private func foundIfAllAreHere() {
         guard cluster.nodes.first?.number == cluster.node else { return }
-        var founders: [Formation.Founder] = []
-        for node in others {
-            guard let incarnation = unformed[node.number] else { return }
-            founders.append(.init(number: node.number, incarnation: incarnation))
-        }
+        let founders = others.compactMap { unformed[$0.number] }
+        guard founders.count == others.count else { return }
         // Clusters that are there already go on as they are.
         guard !cluster.isExposed else { return finish(.failure(StartFailure(cluster.exposure))) }
         finish { try Self.found(self.directory, founders, self.configuration, self.seams) }
