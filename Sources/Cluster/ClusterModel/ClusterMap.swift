@@ -152,27 +152,3 @@ package struct ClusterMap: Equatable, Sendable {
         }
     }
 }
-
-/// What a cluster signs with after an operator has changed it.
-package struct ClusterKey: Equatable, Sendable {
-    /// Counts the keys, from 1.
-    package var number: UInt64
-    /// 32 random bytes.
-    package var bytes: [UInt8]
-
-    package init(number: UInt64, bytes: [UInt8]) {
-        self.number = number
-        self.bytes = bytes
-    }
-
-    /// Reads one; throws ``DecodeError``.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(number: try reader.readVarint(), bytes: Array(try reader.readRaw(32)))
-    }
-
-    /// Writes it as in a command.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(varint: number)
-        writer.write(raw: bytes)
-    }
-}

@@ -90,6 +90,12 @@ import Testing
             ("marks own", marks),
             ("erased", id(1) as UserID), ("profile changed", profile),
             ("device used", DeviceRow(createdAtMs: stamp, name: "phone", usedAtMs: 1760000118784)),
+            (
+                "device with a secret",
+                DeviceRow(
+                    createdAtMs: stamp, name: "phone", needsSecret: true,
+                    secretHashes: [Array(0...15)])
+            ),
             ("stamp", time), ("reactions", reactions), ("own reactions", own),
         ]
     }()
@@ -193,6 +199,7 @@ import Testing
         "head open", "head healed", "member back", "marks own", "profile changed", "device used",
         "stamp", "feed with turn", "marks with turn", "own settings sorted", "report with copy",
         "mention in a thread", "marks with threads", "own settings with marks",
+        "device with a secret",
     ]
 
     private func check<Row: StoredRow>(_ row: Row, _ golden: [UInt8], _ name: String) throws {

@@ -26,7 +26,8 @@ import Testing
     func refusals() throws {
         for command in Samples.commands {
             let bytes = CommandCodec.encode(command)
-            for length in 0..<bytes.count {
+            // A key without its session key is one of the levels before.
+            for length in 0..<bytes.count where bytes[0] != 18 || length != 35 {
                 #expect(throws: DecodeError.self) {
                     try CommandCodec.decode(Array(bytes[..<length]))
                 }

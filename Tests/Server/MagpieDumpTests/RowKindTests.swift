@@ -96,7 +96,9 @@ import Testing
             try tree.snapshot().get($0.definition.keyspace, $0.row.key) == nil
         }
         #expect(
-            gone.map(\.definition.kind) == ["clusterMap", "pushCursor", "splits", "pushCursor"])
+            gone.map(\.definition.kind) == [
+                "clusterMap", "nodeSettings", "pushCursor", "splits", "pushCursor",
+            ])
     }
 
     private var secondFactor: SecondFactorRow {
@@ -187,6 +189,7 @@ import Testing
         case .stamp: (KeySchema.stamp(shard: 3), StampRow().encoded())
         case .clusterMap: (KeySchema.clusterMap, map.encoded())
         case .clusterKey: (KeySchema.clusterKey, ClusterKey(number: 2, bytes: secret).encoded())
+        case .nodeSettings: (KeySchema.nodeSettings, RowKindTests.nodeSettings(named: text))
         }
     }
 
@@ -266,5 +269,12 @@ import Testing
         ClusterMap(
             epoch: 2, nodes: [.init(number: 1, peerAddress: "a:1", url: "https://a")],
             layout: ShardLayout(voters: [1], leaders: [.init(node: 1, isPinned: true)]))
+    }
+}
+
+extension RowKindTests {
+    fileprivate static func nodeSettings(named name: String) -> [UInt8] {
+        let node = NodeSettings(node: 2, rules: PeopleRules(), values: ["oidcName": [name]])
+        return NodeSettingsRow(nodes: [node]).encoded()
     }
 }

@@ -185,6 +185,11 @@ package enum Samples {
                     .init(number: 300, peerAddress: "c:1", url: "", isLeaving: true),
                 ])),
         .setKey(ClusterKey(number: 300, bytes: (0...31).map { $0 })),
+        .setKey(
+            ClusterKey(number: 2, bytes: Array(0...31))
+                .next(Array(32...63), signsOut: false, at: .safe)),
+        .addDeviceSecret(user: id(1), device: id(2), hash: Array(0...15)),
+        .setNodeSettings(NodeSettings(node: 2, rules: PeopleRules(), values: ["a": ["b", "c"]])),
         .useDevice(user: id(1), device: id(2)),
         .setRule(conversation: id(5), by: id(1), .openHistory(true)),
         .retireBlob(id(3)),

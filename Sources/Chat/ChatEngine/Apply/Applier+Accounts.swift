@@ -25,7 +25,7 @@ extension Applier {
         rows.put(.accounts, KeySchema.credential(account.user), account.credential)
         rows.put(
             .accounts, KeySchema.device(account.user, account.device),
-            DeviceRow(createdAtMs: stampMs, name: account.deviceName))
+            newDevice(account.deviceName))
         return .done
     }
 
@@ -53,9 +53,27 @@ extension Applier {
                 try revoke(user, id)
             }
         }
-        var row = existing ?? DeviceRow(createdAtMs: stampMs, name: name)
+        var row = existing ?? newDevice(name)
         row.name = name
         if row != existing { rows.put(.accounts, KeySchema.device(user, device), row) }
+        return .done
+    }
+
+    private func newDevice(_ name: String) -> DeviceRow {
+        DeviceRow(createdAtMs: stampMs, name: name, needsSecret: level >= .safe)
+    }
+
+    mutating func addDeviceSecret(
+        _ user: UserID, _ device: DeviceID, hash: [UInt8]
+    ) throws -> CommandResult {
+        guard level >= .safe else { throw ServiceError.olderNodes }
+        let key = KeySchema.device(user, device)
+        guard var row: DeviceRow = try rows.row(.accounts, key) else {
+            throw ServiceError.signedOut
+        }
+        if row.secretHashes.contains(hash) { return .done }
+        row.secretHashes = row.secretHashes.suffix(DeviceRow.secretsMax - 1) + [hash]
+        rows.put(.accounts, key, row)
         return .done
     }
 

@@ -1,7 +1,8 @@
+import Bytes
 package import ChatModel
 import LSMTree
 
-/// What the meta shard keeps: the cluster's map, and the key that it signs with.
+/// What the meta shard keeps: the cluster's map, its key, and its nodes' settings.
 extension Applier {
     /// Takes the next map. Two operators who change the same map at once: the second is refused.
     mutating func setMap(_ map: ClusterMap) throws -> CommandResult {
@@ -19,7 +20,9 @@ extension Applier {
 
     /// Takes the next key.
     mutating func setKey(_ key: ClusterKey) throws -> CommandResult {
-        guard level >= .discreet else { throw ServiceError.olderNodes }
+        guard level >= (key.sessions == nil ? .discreet : .safe) else {
+            throw ServiceError.olderNodes
+        }
         let number = try rows.clusterKey()?.number ?? 0
         guard key.number == number + 1 else {
             throw ServiceError(.conflict, "somebody else has just made a new key")
@@ -27,6 +30,33 @@ extension Applier {
         rows.put(.meta, KeySchema.clusterKey, key)
         events.append(.key(key))
         return .done
+    }
+
+    /// Takes a node's settings, and forgets those of nodes that have left the map.
+    mutating func setNodeSettings(_ settings: NodeSettings) throws -> CommandResult {
+        guard level >= .safe else { throw ServiceError.olderNodes }
+        let listed = try rows.clusterMap()?.nodes.map(\.number)
+        let others = try rows.nodeSettings().filter {
+            $0.node != settings.node && listed?.contains($0.node) != false
+        }
+        let all = (others + [settings]).sorted { $0.node < $1.node }
+        rows.put(.meta, KeySchema.nodeSettings, NodeSettingsRow(nodes: all))
+        return .done
+    }
+}
+
+/// The settings of all nodes that have told them, ascending by number.
+struct NodeSettingsRow: StoredRow {
+    var nodes: [NodeSettings]
+
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        let count = try reader.readCount(max: reader.remaining)
+        return Self(nodes: try (0..<count).map { _ in try NodeSettings(from: &reader) })
+    }
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(varint: UInt64(nodes.count))
+        for node in nodes { node.write(to: &writer) }
     }
 }
 
@@ -39,6 +69,10 @@ extension RowView {
     /// The key that the cluster signs with; nil while it is that with which it began.
     func clusterKey() throws -> ClusterKey? {
         try row(.meta, KeySchema.clusterKey, ClusterKey.self)
+    }
+
+    func nodeSettings() throws -> [NodeSettings] {
+        try row(.meta, KeySchema.nodeSettings, NodeSettingsRow.self)?.nodes ?? []
     }
 }
 
@@ -53,4 +87,7 @@ extension ChatQueries {
 
     /// The key that the cluster signs with; nil while it is that with which it began.
     package func clusterKey() throws -> ClusterKey? { try view.clusterKey() }
+
+    /// What nodes have told of their settings. Some of them may have left since.
+    package func nodeSettings() throws -> [NodeSettings] { try view.nodeSettings() }
 }

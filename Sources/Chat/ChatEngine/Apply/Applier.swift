@@ -72,6 +72,8 @@ struct Applier {
         case .openDevice(let user, let device, let name):
             try openDevice(user, device, name: name)
         case .useDevice(let user, let device): try useDevice(user, device)
+        case .addDeviceSecret(let user, let device, let hash):
+            try addDeviceSecret(user, device, hash: hash)
         case .revokeDevice(let user, let device): try revokeDevice(user, device)
         case .updateProfile(let user, let change): try updateProfile(user, change)
         case .createDirect(let conversation, let by, let peer):
@@ -100,6 +102,7 @@ struct Applier {
         case .setLastSeenBatch(let batch): try setLastSeen(batch)
         case .setMap(let map): try setMap(map)
         case .setKey(let key): try setKey(key)
+        case .setNodeSettings(let settings): try setNodeSettings(settings)
         case .split(let step, let split): try perform(step, of: split)
         case .people(let command): try perform(command)
         case .push(let command): try perform(command)

@@ -166,8 +166,8 @@ package struct OfflineRows {
 
     /// Has the cluster sign with a new key, so that everybody signs in again.
     package func replaceKey(with bytes: [UInt8]) throws {
-        let number = try queries.clusterKey()?.number ?? 0
-        try apply(.setKey(ClusterKey(number: number + 1, bytes: bytes)))
+        let key = try queries.clusterKey() ?? ClusterKey(number: 0, bytes: [])
+        try apply(.setKey(key.next(bytes, signsOut: true, at: level())))
     }
 
     /// Carries a command out; one that is refused changes nothing.

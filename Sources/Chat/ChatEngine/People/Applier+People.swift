@@ -144,7 +144,7 @@ extension Applier {
         }
         // A thief's change must not overtake the reset that threw them out.
         if let device, try rows.get(.accounts, KeySchema.device(user, device)) == nil {
-            throw ServiceError(.unauthenticated, "this device was signed out")
+            throw ServiceError.signedOut
         }
     }
 

@@ -8,7 +8,7 @@ extension Applier {
         switch command {
         case .subscribe(let user, let device, let subscription):
             guard try rows.get(.accounts, KeySchema.device(user, device)) != nil else {
-                throw ServiceError(.unauthenticated, "this device was signed out")
+                throw ServiceError.signedOut
             }
             try setSubscription(user, device, subscription)
         case .unsubscribe(let user, let device, let endpoint):

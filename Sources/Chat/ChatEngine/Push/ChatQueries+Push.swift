@@ -47,7 +47,7 @@ extension ChatQueries {
         guard let subscription = try storedSubscription(user, device),
             subscription.expiresAtMs ?? .max > nowMs,
             try view.account(user).guestUntilMs ?? .max > nowMs,
-            try subscription.keyNumber == view.clusterKey()?.number ?? 0,
+            try subscription.keyNumber == view.clusterKey()?.generation ?? 0,
             try !needsSecondFactor(user),
             let row: DeviceRow = try view.row(.accounts, KeySchema.device(user, device))
         else { return nil }

@@ -97,6 +97,16 @@ package struct ChatQueries<View: RowView> {
         return DeviceView(id: device, name: row.name, createdAtMs: row.createdAtMs)
     }
 
+    /// Whether a device is signed in, and takes a token whose secret has this hash. Nil stands for
+    /// a token without a secret.
+    package func takes(_ hash: [UInt8]?, _ user: UserID, _ device: DeviceID) throws -> Bool {
+        guard let row: DeviceRow = try view.row(.accounts, KeySchema.device(user, device)) else {
+            return false
+        }
+        if let hash { return row.secretHashes.contains(hash) }
+        return try !row.needsSecret && view.account(user).program == nil
+    }
+
     /// Whether it is worth noting that a device is in use; nil when it was signed out.
     package func isUseNews(
         _ user: UserID, _ device: DeviceID, nowMs: Milliseconds

@@ -319,6 +319,8 @@ package enum KeySchema {
     static var clusterMap: [UInt8] { own(0, field: ChatRowKind.clusterMap.field) }
     /// What the cluster signs with, in the meta shard.
     static var clusterKey: [UInt8] { own(0, field: ChatRowKind.clusterKey.field) }
+    /// The settings of the cluster's nodes, in the meta shard.
+    static var nodeSettings: [UInt8] { own(0, field: ChatRowKind.nodeSettings.field) }
 
     /// That a user's name or picture changed, for those who were away.
     static func changedProfile(

@@ -33,6 +33,13 @@ struct DeviceRow: StoredRow {
     var name: String
     /// The last use that was noted.
     var usedAtMs: Milliseconds?
+    /// False for a device from before level 5, whose token may be only signed.
+    var needsSecret: Bool = false
+    /// The hashes of the secrets in its tokens, oldest first. An older device gets another each
+    /// time that it exchanges its signed token, which several of its processes may do.
+    var secretHashes: [[UInt8]] = []
+
+    static let secretsMax: Int = 16
 
     /// When it was last used, to a day.
     var lastUsedMs: Milliseconds { usedAtMs ?? createdAtMs }
@@ -45,14 +52,31 @@ struct DeviceRow: StoredRow {
     static func read(_ reader: inout ByteReader) throws -> Self {
         var row = DeviceRow(
             createdAtMs: try reader.readVarint(), name: try reader.readText())
-        row.usedAtMs = try RowFormat.readRest(&reader)
+        if reader.remaining == 0 { return row }
+        let (start, usedAtMs) = (reader.offset, try reader.readVarint())
+        row.usedAtMs = usedAtMs == 0 ? nil : usedAtMs
+        if reader.remaining == 0, usedAtMs > 0 { return row }
+        row.needsSecret = try reader.readFlag()
+        for _ in 0..<(try reader.readCount(max: secretsMax)) {
+            row.secretHashes.append(Array(try reader.readRaw(16)))
+        }
+        guard row.needsSecret || !row.secretHashes.isEmpty else {
+            throw DecodeError.invalid(offset: start, what: "end of a row")
+        }
         return row
     }
 
     func write(to writer: inout ByteWriter) {
         writer.write(varint: createdAtMs)
         writer.write(text: name)
-        if let usedAtMs { writer.write(varint: usedAtMs) }
+        guard needsSecret || !secretHashes.isEmpty else {
+            if let usedAtMs { writer.write(varint: usedAtMs) }
+            return
+        }
+        writer.write(varint: usedAtMs ?? 0)
+        writer.write(flag: needsSecret)
+        writer.write(varint: UInt64(secretHashes.count))
+        for hash in secretHashes { writer.write(raw: hash) }
     }
 }
 

@@ -18,6 +18,8 @@ extension ServiceError {
     /// For whatever a disabled or deleted account asks.
     package static let accountClosed = ServiceError(
         .permissionDenied, "this account is closed: ask the operator of this server")
+    /// For whatever a device asks that is no longer signed in.
+    package static let signedOut = ServiceError(.unauthenticated, "this device was signed out")
     /// For a plain message, draft or import in an encrypted conversation.
     package static let onlyEncrypted = ServiceError(
         .permissionDenied, "this conversation is encrypted and takes no plain text")

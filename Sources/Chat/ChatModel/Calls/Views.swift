@@ -343,6 +343,9 @@ package struct BlobView: Equatable, Sendable {
 
 /// A fresh session.
 package struct SignedIn: Equatable, Sendable {
+    /// What a token with a secret begins with. Clients exchange any other as soon as they can.
+    package static let tokenPrefix: String = "mgp_"
+
     /// Who.
     package var user: UserView
     /// Which device.

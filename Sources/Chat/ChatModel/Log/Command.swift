@@ -7,6 +7,8 @@ package enum Command: Equatable, Sendable {
     case openDevice(user: UserID, device: DeviceID, name: String)
     /// Notes that a device is in use. Partition: the user.
     case useDevice(user: UserID, device: DeviceID)
+    /// Lets a device prove itself by the secret with this hash of 16 bytes. Partition: the user.
+    indirect case addDeviceSecret(user: UserID, device: DeviceID, hash: [UInt8])
     /// Signs a device out for good. Partition: the user.
     case revokeDevice(user: UserID, device: DeviceID)
     /// Changes a profile; nil keeps. Partition: the user.
@@ -53,7 +55,9 @@ package enum Command: Equatable, Sendable {
     /// Replaces the cluster's map by the one with the next epoch. The meta shard's.
     indirect case setMap(ClusterMap)
     /// Replaces the key that the cluster signs with by the next one. The meta shard's.
-    case setKey(ClusterKey)
+    indirect case setKey(ClusterKey)
+    /// Replaces what is known of one node's settings. The meta shard's.
+    indirect case setNodeSettings(NodeSettings)
     /// Accounts, invitations, friends and blocks.
     indirect case people(PeopleCommand)
     /// Subscriptions to Web Push, and how far a shard's messages are pushed.
@@ -87,10 +91,26 @@ package enum Command: Equatable, Sendable {
         }
     }
 
+    /// Whether it may end a device's right to ask, which nodes check against their own rows.
+    package var withdrawsAccess: Bool {
+        switch self {
+        case .revokeDevice, .setKey, .people(.server(.requireSecondFactor)),
+            .people(.secondFactor(_, .turnOn)), .people(.secondFactor(_, .remove)),
+            .program(.renewToken), .program(.asked(_, .renewToken)):
+            true
+        case .people(.account(_, let change)):
+            switch change {
+            case .setPassword, .signOut, .endGuest, .renewGrant(nil, _): true
+            default: change.dismissal ?? .demote != .demote
+            }
+        default: false
+        }
+    }
+
     /// Whether it goes to the meta shard, whatever its slot.
     package var isMeta: Bool {
         switch self {
-        case .setMap, .setKey, .people(.server), .split(.reserve, _): true
+        case .setMap, .setKey, .setNodeSettings, .people(.server), .split(.reserve, _): true
         default: false
         }
     }
@@ -110,7 +130,8 @@ package enum Command: Equatable, Sendable {
         switch self {
         case .createAccount(let account): account.user.slot
         case .openDevice(let user, _, _), .useDevice(let user, _), .revokeDevice(let user, _),
-            .updateProfile(let user, _), .touchFeed(let user, _), .setLastSeen(let user, _):
+            .updateProfile(let user, _), .touchFeed(let user, _), .setLastSeen(let user, _),
+            .addDeviceSecret(let user, _, _):
             user.slot
         case .setLastSeenBatch(let rows): rows.first?.user.slot ?? Slot(rawValue: 0)
         case .createGroup(let group): group.conversation.slot
@@ -130,7 +151,7 @@ package enum Command: Equatable, Sendable {
         case .encryption(let command): command.slot
         case .split(_, let split): split.keptSlot
         // It goes to the meta shard, which owns no slots.
-        case .setMap, .setKey: Slot(rawValue: 0)
+        case .setMap, .setKey, .setNodeSettings: Slot(rawValue: 0)
         }
     }
 }

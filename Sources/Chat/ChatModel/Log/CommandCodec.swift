@@ -57,6 +57,11 @@ package enum CommandCodec {
         case .encryption(let command): command.write(to: &writer)
         case .setLastSeenBatch(let rows): rows.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
+        case .setNodeSettings(let settings): settings.write(to: &writer)
+        case .addDeviceSecret(let user, let device, let hash):
+            writer.write(id: user)
+            writer.write(id: device)
+            writer.write(raw: hash)
         case .split(let step, let split):
             writer.write(step.rawValue)
             split.write(to: &writer)
@@ -125,6 +130,8 @@ package enum CommandCodec {
         case .withBots: 33
         case .split: 34
         case .markPart: 35
+        case .addDeviceSecret: 36
+        case .setNodeSettings: 37
         }
     }
 
@@ -224,6 +231,11 @@ package enum CommandCodec {
         case 32: return .program(try ProgramCommand(from: &reader))
         case 33: return .withBots(try reader.readIDs(), try read(&reader, inside: kind))
         case 34: return .split(try reader.readCase(), try Split(from: &reader))
+        case 36:
+            return .addDeviceSecret(
+                user: try reader.readID(), device: try reader.readID(),
+                hash: Array(try reader.readRaw(16)))
+        case 37: return .setNodeSettings(try NodeSettings(from: &reader))
         default: return try readInConversation(kind, &reader)
         }
     }

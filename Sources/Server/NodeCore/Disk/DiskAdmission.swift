@@ -111,7 +111,7 @@ extension Command {
             .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .markPart,
             .clearWork,
             .setLastSeenBatch, .setMap, .setKey, .setFate, .push, .retention, .encryption,
-            .program, .split:
+            .program, .split, .addDeviceSecret, .setNodeSettings:
             false
         }
     }
@@ -121,7 +121,7 @@ extension Command {
         switch self {
         case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
             .setFate, .push(.unsubscribe), .retention, .program(.removeWebhook),
-            .program(.renewToken), .program(.changeBot):
+            .program(.renewToken), .program(.changeBot), .setNodeSettings:
             false
         case .program(.asked(_, let command)): Command.program(command).needsRoom
         case .people(let command): command.isAddition

@@ -5,13 +5,23 @@ import LSMTree
 
 extension Difference<[UInt8]?> {
     func keepSignedOut() throws {
-        guard newer == nil else { return }
+        guard newer == nil else { return try decoded(DeviceRow.self)?.keepSecrets() ?? () }
         try keep("devices signed out") { try $0.revoke(user, KeyPart.last(of: key)) }
     }
 
     func keepPassword() throws {
         guard let newer else { return }
         try keep("new passwords") { $0.rows.put(.accounts, key, newer) }
+    }
+}
+
+extension Difference<DeviceRow> {
+    /// A device that has exchanged its token since has only the new one.
+    fileprivate func keepSecrets() throws {
+        guard try rows.level() >= .safe else { return }
+        for hash in newer.secretHashes where !older.secretHashes.contains(hash) {
+            try rows.apply(.addDeviceSecret(user: user, device: KeyPart.last(of: key), hash: hash))
+        }
     }
 }
 

@@ -5,13 +5,15 @@ import LSMTree
 
 extension Difference<[UInt8]?> {
     func keepKey() throws {
-        guard let newer,
-            try ClusterKey(decoding: newer).number >= rows.queries.clusterKey()?.number ?? 0
+        let older = try rows.queries.clusterKey()
+        guard var kept = try newer.map({ try ClusterKey(decoding: $0) }),
+            kept.number >= older?.number ?? 0
         else { return }
-        try keep("the new key of 'magpie admin new-key'") {
+        try keep("the server's new key") {
             guard $0.level >= .discreet else { throw ServiceError.olderNodes }
-            $0.rows.put(.meta, key, newer)
-            enforcement.report.hasNewKey = true
+            if $0.level < .safe { kept.sessions = nil }
+            $0.rows.put(.meta, key, kept)
+            if kept.generation != older?.generation ?? 0 { enforcement.report.hasNewKey = true }
         }
     }
 

@@ -72,6 +72,7 @@ enum ChatRowKind: UInt16, CaseIterable {
     case stamp = 0x0900
     case clusterMap = 0x0901
     case clusterKey = 0x0902
+    case nodeSettings = 0x0903
 
     var keyspace: Keyspace { Keyspace(rawValue: UInt8(truncatingIfNeeded: rawValue >> 8)) }
     var field: UInt8 { UInt8(truncatingIfNeeded: rawValue) }
@@ -193,6 +194,10 @@ enum ChatRowKind: UInt16, CaseIterable {
             define("map of the cluster", .cluster, [], .row(ClusterMap.self), .droppedInMetaShard)
         case .clusterKey:
             define("key of the cluster", .cluster, [], .row(ClusterKey.self), .newer(.clusterKey))
+        case .nodeSettings:
+            define(
+                "settings of the nodes", .cluster, [], .row(NodeSettingsRow.self),
+                .droppedInMetaShard)
         }
     }
 

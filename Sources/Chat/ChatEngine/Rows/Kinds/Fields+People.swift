@@ -16,7 +16,11 @@ extension ProfileRow: FieldRecord {
 
 extension DeviceRow: FieldRecord {
     var fields: Fields {
-        ["name": name.asText, "createdAtMs": createdAtMs.asTime, "usedAtMs": usedAtMs?.asTime]
+        [
+            "name": name.asText, "createdAtMs": createdAtMs.asTime, "usedAtMs": usedAtMs?.asTime,
+            "needsSecret": needsSecret ? true : nil,
+            "secrets": secretHashes.isEmpty ? nil : secretHashes.count,
+        ]
     }
 }
 

@@ -16,7 +16,21 @@ extension StampRow: FieldRecord {
 
 extension ClusterKey: FieldRecord {
     var fields: Fields {
-        ["number": number, "key": bytes.asSecret]
+        [
+            "number": number, "key": bytes.asSecret, "generation": sessions?.number,
+            "sessionKey": sessions?.bytes.asSecret,
+        ]
+    }
+}
+
+extension NodeSettingsRow: FieldRecord {
+    var fields: Fields { ["nodes": nodes] }
+}
+
+extension NodeSettings: FieldRecord {
+    var fields: Fields {
+        let lines = values.map { "\($0)=\($1.joined(separator: ","))" }.sorted()
+        return ["node": node, "settings": lines.joined(separator: " ").asText]
     }
 }
 

@@ -1,0 +1,58 @@
+package import Bytes
+
+/// What a cluster signs with. An operator's `new-key` replaces it, and so does the end of a node.
+///
+/// Layout: docs/formats/commands.md.
+package struct ClusterKey: Equatable, Sendable {
+    /// The key of the devices' tokens. It outlasts the end of a node, because it is of no use
+    /// without a device's own secret.
+    package struct Sessions: Equatable, Sendable {
+        /// The number of the key with which everybody last had to sign in again.
+        package var number: UInt64
+        /// That key.
+        package var bytes: [UInt8]
+    }
+
+    /// Counts the keys; the one with which the cluster began has 0.
+    package var number: UInt64
+    /// 32 random bytes.
+    package var bytes: [UInt8]
+    /// Nil for a key from before level 5, which still proves tokens that have no secret.
+    package var sessions: Sessions?
+
+    package init(number: UInt64, bytes: [UInt8]) {
+        self.number = number
+        self.bytes = bytes
+    }
+
+    /// Changes whenever everybody is signed out.
+    package var generation: UInt64 { sessions?.number ?? number }
+
+    /// What the tokens of this ``generation`` are signed with.
+    package var sessionBytes: [UInt8] { sessions?.bytes ?? bytes }
+
+    /// The next key. Below level 5 no token has a secret, so any new key signs everybody out.
+    package func next(_ bytes: [UInt8], signsOut: Bool, at level: ShardLevel) -> ClusterKey {
+        var key = ClusterKey(number: number + 1, bytes: bytes)
+        guard level >= .safe else { return key }
+        let kept = signsOut ? key : self
+        key.sessions = Sessions(number: kept.generation, bytes: kept.sessionBytes)
+        return key
+    }
+
+    /// Reads a key, which must be the last thing that the reader has; throws ``DecodeError``.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(number: try reader.readVarint(), bytes: Array(try reader.readRaw(32)))
+        if reader.remaining == 0 { return }
+        sessions = Sessions(number: try reader.readVarint(), bytes: Array(try reader.readRaw(32)))
+    }
+
+    /// Writes it as in a command.
+    package func write(to writer: inout ByteWriter) {
+        writer.write(varint: number)
+        writer.write(raw: bytes)
+        guard let sessions else { return }
+        writer.write(varint: sessions.number)
+        writer.write(raw: sessions.bytes)
+    }
+}
