@@ -58,3 +58,11 @@ static inline void linux_futex_wake(void *word, uint32_t bits) {
     const long wake_bitset = 10, is_private = 128;
     syscall(SYS_futex, word, wake_bitset | is_private, (long)INT32_MAX, 0L, 0L, (long)bits);
 }
+
+int mallopt(int parameter, int value);
+
+// Bounds the number of glibc's arenas, each of which reserves 64 MB of addresses. See mallopt(3).
+static inline void linux_limit_arenas(int count) {
+    const int arena_max = -8;
+    mallopt(arena_max, count);
+}

@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 
 /// What the kernel lets this process have, and do.
@@ -15,6 +16,21 @@ package enum ProcessLimits {
         let wanted = rlimit(rlim_cur: limit.rlim_max, rlim_max: limit.rlim_max)
         let isRaised = withUnsafePointer(to: wanted) { setrlimit(resource, $0) == 0 }
         return Int(clamping: isRaised ? wanted.rlim_cur : limit.rlim_cur)
+    }
+
+    /// The megabytes that `ulimit -v` allows as address space, and `ulimit -d` as data; nil for no
+    /// limit. Under a limit, the allocator reserves no more addresses on many cores than on two.
+    package static func fitMemory() -> (addresses: Int?, data: Int?) {
+        func megabytes(_ resource: __rlimit_resource) -> Int? {
+            var limit = rlimit()
+            guard getrlimit(__rlimit_resource_t(resource.rawValue), &limit) == 0,
+                limit.rlim_cur != .max
+            else { return nil }
+            return Int(clamping: limit.rlim_cur >> 20)
+        }
+        let addresses = megabytes(RLIMIT_AS)
+        if addresses != nil { linux_limit_arenas(16) }
+        return (addresses, megabytes(RLIMIT_DATA))
     }
 
     /// Has the kernel write no core dump of this process: its memory holds keys and passwords.
