@@ -287,9 +287,12 @@ package final class MediaKeeper: Sendable {
 
     /// Has this node and those that are connected read all their files.
     package func verifyEverywhere() {
-        for node in site.peers { site.send(.verify, to: node) }
+        for node in site.peers { verify(at: node) }
         verify()
     }
+
+    /// Has another node read all its files.
+    package func verify(at node: NodeNumber) { site.send(.verify, to: node) }
 
     private func verify() {
         site.upkeep.submit { [site, verifier] in
