@@ -20,6 +20,7 @@ package struct StartFailure: Error, Sendable, CustomStringConvertible {
 /// DIR/SUPERBLOCK   who this node is (two checksummed copies)
 /// DIR/ROSTER       the cluster's nodes, if they join by invitation
 /// DIR/keys/        the secrets of this node alone
+/// DIR/URL          the URL for clients that the settings gave when the map last agreed
 /// DIR/LOG-END      how far the log is known to reach
 /// DIR/log/         the replicated log
 /// DIR/tree/        the sorted tables
@@ -29,6 +30,9 @@ package struct StartFailure: Error, Sendable, CustomStringConvertible {
 /// DIR/backups/     nightly backups, unless they go elsewhere
 /// ```
 package final class DataDirectory: Sendable {
+
+    /// See `AnnouncedURL`.
+    package static let urlFile: String = "URL"
 
     package let path: String
     private let block: Mutex<Superblock>
@@ -41,6 +45,7 @@ package final class DataDirectory: Sendable {
         self.path = path
         lock = try Self.lock(path, files)
         do {
+            try Departure(from: path, files).requireNone()
             try FolderLayout.requireMounted(path, files)
             try UpgradeCheckpoint.requireNoInterruption(in: path, files)
             let superblock = try Superblock.openOrCreate(in: path, number: number, seams: seams)
@@ -123,7 +128,7 @@ package final class DataDirectory: Sendable {
             "certificates", "operator-token", "backups", UpgradeCheckpoint.releaseFile,
             UpgradeCheckpoint.folder, Rollback.keptFolder, SoleVoter.file, PlaceLedger.file,
             PlaceLedger.madeFile,
-            Roster.file, "keys", "magpie.yaml",
+            Roster.file, urlFile, "keys", "magpie.yaml",
         ]
         return names.contains(name) || name.hasPrefix("damaged-") || name.hasPrefix("ballast")
     }
