@@ -20,6 +20,9 @@ struct TokenBucket {
     var isFull: Bool { credit >= capacity }
     var isOverHalfFull: Bool { credit > capacity / 2 }
 
+    /// The time in which one token comes back.
+    var refillMs: Milliseconds { Milliseconds(windowMs / burst + 1) }
+
     /// The time until the next token; nil when there is one.
     var waitMs: Milliseconds? {
         credit >= windowMs ? nil : Milliseconds((windowMs - credit) / burst + 1)

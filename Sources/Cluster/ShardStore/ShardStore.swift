@@ -285,10 +285,11 @@ package final class ShardStore: Sendable {
 
     /// The same for the shards of some slots, or with nil for all. A barrier may bring a split to
     /// light, and says nothing of what the child has done since: so the owners are looked up again.
-    package func confirm(slots: [Slot]?, done: @escaping @Sendable (ServiceError?) -> Void) -> Bool
-    {
-        let map = owners.map
-        let shards = slots.map { Set($0.map(map.shard)).sorted() } ?? map.all
+    package func confirm(
+        slots: [Slot]?, withMeta: Bool = false, done: @escaping @Sendable (ServiceError?) -> Void
+    ) -> Bool {
+        let (map, meta) = (owners.map, withMeta ? [ShardMap.meta] : [])
+        let shards = slots.map { Set($0.map(map.shard) + meta).sorted() } ?? map.all
         return confirm(shards) { [self, count = map.dataShards.count] error in
             #if PlantedBugs
                 if PlantedBug.barrierOnParent.isOn { return done(error) }

@@ -77,6 +77,9 @@ package final class Gateway: Sendable {
     /// Puts what an operator changed in force, for requests from now on.
     package func apply(_ policy: GatewayPolicy) { reception.apply(policy) }
 
+    /// See ``GatewayConfiguration/rateFactor``, which is its first value.
+    package var rateFactor: RateFactor { reception.crowd.rateFactor }
+
     /// Serves. `onReady` gets the port that was bound. Throws when the address cannot be bound.
     package func run(onReady: @escaping @Sendable (Int) async -> Void) async throws {
         let configuration = configuration

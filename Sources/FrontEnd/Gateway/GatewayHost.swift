@@ -29,6 +29,8 @@ package protocol GatewayHost: EdgeHost {
     /// Carries out a request whose right is checked. `asker` is the operator's account, or nil for
     /// the operator's token. Throws ``ServiceError``.
     func administer(_ request: AdminRequest, by asker: Identity?) async throws -> AdminAnswer
+    /// Returns once the node has any new key that another node has answered for.
+    func confirmKey() async throws
     /// Whether a token proves that the operator asks.
     func isOperator(token: String) -> Bool
     /// Where people reach the server from elsewhere, if that is known: invitations lead there.

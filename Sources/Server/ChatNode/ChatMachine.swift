@@ -84,8 +84,15 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         touches.note(shard, upTo: index, outcome.events)
         if outcome.hasOtherTimes { touches.noteOtherTimes(shard, upTo: index) }
         for event in hasOnlyMessages ? [] : outcome.events {
-            if case .key(let key) = event { switchboard.adopt(key) } else { workers.note(event) }
+            guard case .key(let key) = event else {
+                workers.note(event)
+                continue
+            }
+            switchboard.adopt(key)
+            // A start reads the key from the tables, and must not go back to the former one.
+            store.flush { _ in }
         }
+        if shard == ShardMap.meta { workers.settings.read() }
         let answers = Answers(to: entry, outcome.results)
         let applied = AppliedEntry(
             shard: shard, index: index, turn: outcome.turn, innerMs: outcome.innerMs,
@@ -113,10 +120,10 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
             case .mark: continue
             case .entries(_, _, audience: nil), .erasure: isErasing = true
             case .accountClosed(let user):
-                switchboard.leases.noteClosed(user, nowMs: rows.monotonicMs)
+                rows.leases.noteClosed(user, nowMs: rows.monotonicMs)
                 isErasing = true
             case .deviceRevoked(let user, _):
-                switchboard.leases.noteClosed(user, nowMs: rows.monotonicMs)
+                rows.leases.noteClosed(user, nowMs: rows.monotonicMs)
             default: break
             }
             hasOnlyMessages = false
@@ -145,6 +152,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         // The rows were replaced by a snapshot, so no event told of a new map or key.
         if shard == ShardMap.meta {
             workers.participation.readMap()
+            workers.settings.read()
             switchboard.readKey()
         }
         let queries = ChatQueries(store.tree.snapshot())
@@ -152,6 +160,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         touches.noteInstalled(shard, upTo: index)
         workers.media.compare()
         let newest = AppliedEntry(newestOf: shard, in: store)
+        rows.leases.noteSnapshot(isRead: false)
         rows.live.add { [switchboard, shards] in
             switchboard.noteReplaced(upTo: newest, under: shards)
         }

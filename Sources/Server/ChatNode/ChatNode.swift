@@ -51,6 +51,8 @@ package final class ChatNode: Sendable {
     package let splits: Splits
     /// Secrets that all nodes share.
     package let secrets: ClusterSecrets
+    /// The settings of all nodes, and the rules that follow from them.
+    package let settings: SettingsExchange
     /// Accounts that sign in with OpenID Connect.
     package let providerAccounts: ProviderAccounts
     /// Hands out rows and files for backups.
@@ -68,7 +70,6 @@ package final class ChatNode: Sendable {
     let shards: Shards
     let storage: NodeStorage
     let names: Names
-    let signingKey: CurrentKey
     let flow: EventFlow
 
     private let hooks: NodeHooks
@@ -102,6 +103,7 @@ package final class ChatNode: Sendable {
         placements = parts.placements
         splits = parts.splits
         secrets = parts.secrets
+        settings = parts.settings
         providerAccounts = parts.providerAccounts
         backups = parts.backups
         retention = RetentionCalls(shards: parts.shards)
@@ -111,7 +113,6 @@ package final class ChatNode: Sendable {
         media = parts.media
         shards = parts.shards
         names = parts.names
-        signingKey = parts.signingKey
         lanes = parts.lanes
         feeds = parts.feeds
         flow = parts.switchboard.flow
@@ -123,6 +124,7 @@ package final class ChatNode: Sendable {
         media.reader = { [shards] in shards.read(on: $0.lane, $0.body, then: $0.done) }
         storage.indexer.start()
         participation.readMap()
+        settings.read()
         try store.start(
             parts.machine, firstExport: seams.random.word() >> 8,
             events: events(parts.peerFrames, parts.switchboard.presence))
@@ -178,7 +180,8 @@ package final class ChatNode: Sendable {
         upkeep.watchDisk()
         parts.accounts.start()
         if shards.isAlone { return }
-        every(.seconds(1)) { [participation, placements, work = parts.work] in
+        every(.seconds(1)) { [participation, placements, settings, work = parts.work] in
+            settings.tick()
             participation.tick()
             work.tick()
             placements.tick()
@@ -193,7 +196,8 @@ package final class ChatNode: Sendable {
         }
     }
 
-    /// The node serves once its rows hold everything that was acknowledged before it started.
+    /// The node serves once its rows hold everything that was acknowledged before it started, and
+    /// its settings hold on the other nodes.
     private func awaitReadiness() {
         if meters.isHeldBack { return awaitReadinessSoon() }
         let isAsked = store.confirm(slots: nil) { [weak self] error in
@@ -202,11 +206,16 @@ package final class ChatNode: Sendable {
                 hooks.incident("not ready: \(reports.whatIsAwaited ?? "nothing")")
                 return awaitReadiness()
             }
-            meters.isCaughtUp.store(true, ordering: .releasing)
-            feeds.start()
-            hooks.ready()
+            settings.tell { [weak self] in self?.becomeReady() }
         }
         if !isAsked { awaitReadinessSoon() }
+    }
+
+    private func becomeReady() {
+        if shards.isStopping { return }
+        meters.isCaughtUp.store(true, ordering: .releasing)
+        feeds.start()
+        hooks.ready()
     }
 
     private func awaitReadinessSoon() {

@@ -40,14 +40,15 @@ final class NodeBuilder {
     // MARK: What most features share
 
     lazy var shards = Shards(
-        store: store, clock: seams.clock, limits: limits, tails: tails,
+        store: store, clock: seams.clock, key: CurrentKey(storage.formation.key), limits: limits,
+        tails: tails,
         lists: lists, sources: Sources(store: store, clock: seams.clock, random: random),
         work: quotas.work, disk: admission, lanes: lanes, meters: meters,
         notice: notice)
     lazy var names = Names(secret: storage.formation.names, key: storage.formation.key)
-    lazy var signingKey = CurrentKey(storage.formation.key)
-    private lazy var signer = SignedLinks(key: signingKey, clock: seams.clock)
-    private lazy var quotas = Quotas(configuration, clock: seams.clock)
+    private lazy var signer = SignedLinks(key: shards.key, clock: seams.clock)
+    private lazy var rules = RulesInForce(configuration.settings, facts: facts)
+    private lazy var quotas = Quotas(configuration, rules: rules, clock: seams.clock)
     private lazy var tails = TailCache(bytesMax: configuration.memoryBudget / 16)
     private lazy var lists = ListCache(
         shards: store.owners.map, bytesMax: configuration.memoryBudget / 32)
@@ -59,18 +60,17 @@ final class NodeBuilder {
 
     // MARK: Accounts and people
 
-    private lazy var leases = AccountLeases()
-    lazy var secrets = ClusterSecrets(shards: shards, signingKey: signingKey, random: random)
+    lazy var secrets = ClusterSecrets(shards: shards, random: random)
     lazy var accounts = AccountChanges(shards: shards, touches: storage.touches, work: quotas.work)
     private lazy var passwords = Passwords(
         shards: shards, lanes: lanes.hashers, cost: configuration.passwordCost,
         tries: quotas.signIns, random: random)
     private lazy var signIns = SignIns(
         shards: shards, names: names, passwords: passwords, tries: quotas.signIns,
-        signingKey: signingKey, limits: limits, random: random)
+        rules: rules, random: random)
     private lazy var registrations = Registrations(
         shards: shards, names: names, passwords: passwords, signIns: signIns, accounts: accounts,
-        tries: quotas.signIns, limits: limits, random: random)
+        tries: quotas.signIns, rules: rules, random: random)
     lazy var providerAccounts = ProviderAccounts(
         shards: shards, names: names, signIns: signIns, accounts: accounts, limits: limits,
         random: random)
@@ -91,7 +91,7 @@ final class NodeBuilder {
     // MARK: Conversations
 
     private lazy var changes = Changes(
-        shards: shards, quotas: quotas, leases: leases,
+        shards: shards, quotas: quotas,
         lookUp: ChangeLookUp(
             names: names, attachments: attachments, limits: limits, random: random),
         attachments: attachments, names: names)
@@ -106,7 +106,7 @@ final class NodeBuilder {
 
     // MARK: Webhooks and bots
 
-    private lazy var permits = BotPermits(key: signingKey, shards: shards)
+    private lazy var permits = BotPermits(shards: shards)
     private lazy var replies = CommandReplies(shards: shards, names: names, changes: changes)
     lazy var botEvents = BotEvents(
         shards: shards, names: names, permits: permits, replies: replies, quotas: quotas,
@@ -123,7 +123,7 @@ final class NodeBuilder {
     // MARK: End-to-end encryption
 
     private lazy var identities = Identities(
-        shards: shards, limits: limits, isOffered: configuration.offersEncryption)
+        shards: shards, rules: rules, isOffered: configuration.offersEncryption)
     private lazy var keyEpochs = KeyEpochs(
         shards: shards, quotas: quotas, isOffered: configuration.offersEncryption)
 
@@ -137,7 +137,7 @@ final class NodeBuilder {
         shards: shards, innerTimes: innerTimes, holdMs: configuration.media.holdMs, limits: limits)
     private lazy var uploadWriter = UploadWriter(
         blobs: storage.blobs, lanes: lanes, shards: shards, media: media, disk: admission,
-        quota: quotas.media, signer: signer, bytesMax: limits.mediaBytes, random: random,
+        quota: quotas.media, signer: signer, random: random,
         fail: storage.opening.fail)
     lazy var uploads = Uploads(
         shards: shards, signIns: signIns, writer: uploadWriter, seats: quotas.uploads,
@@ -157,10 +157,10 @@ final class NodeBuilder {
     private lazy var liveLookUps = LiveLookUps(
         shards: shards, touches: storage.touches, names: names)
     lazy var switchboard = Switchboard(
-        store: store, rows: shards, innerTimes: innerTimes, leases: leases, signingKey: signingKey,
+        store: store, rows: shards, innerTimes: innerTimes,
         workers: Workers(
             feeds: feeds, media: media, pushes: pushes, bots: botEvents,
-            participation: participation, loadMeter: loadMeter),
+            participation: participation, settings: settings, loadMeter: loadMeter),
         lookUps: liveLookUps, limits: limits, meters: meters, shares: quotas.work)
     lazy var machine = ChatMachine(
         store: store, rows: shards, switchboard: switchboard, tails: tails,
@@ -175,7 +175,8 @@ final class NodeBuilder {
 
     // MARK: The cluster and its operators
 
-    private lazy var maps = MapChanges(shards: shards, store: store)
+    private lazy var maps = MapChanges(shards: shards, store: store, secrets: secrets)
+    lazy var settings = SettingsExchange(rules: rules, shards: shards, cluster: store.cluster)
     lazy var membership = Membership(maps: maps, media: media, placements: placements)
     lazy var admissions = Admissions(maps: maps, roster: roster)
     private lazy var roster = RosterKeeper(
@@ -189,14 +190,16 @@ final class NodeBuilder {
         notice: notice)
     lazy var participation = Participation(
         shards: shards, store: store, meters: meters, acceptance: acceptance, voters: voters,
-        roster: roster, loadMeter: loadMeter, disk: storage.disk, notice: notice)
+        roster: roster, loadMeter: loadMeter, disk: storage.disk, media: media,
+        left: storage.opening.hooks.left, notice: notice)
     private lazy var acceptance = Acceptance(
         cluster: store.cluster, meters: meters, isSoleVoter: storage.opening.soleVoter.isTrue,
         directory: configuration.directory, notice: notice)
     private lazy var voters = VoterWatch(
         shards: shards, store: store, soleVoter: storage.opening.soleVoter, meters: meters)
     lazy var peerFrames = PeerFrames(
-        cluster: store.cluster, formation: storage.formation, live: live, work: work, notice: notice
+        cluster: store.cluster, formation: storage.formation, live: live, work: work,
+        rollCall: shards.rollCall, notice: notice
     )
     lazy var upkeep = StorageUpkeep(
         shards: shards, store: store, blobs: storage.blobs, disk: storage.disk, lanes: lanes,
@@ -216,7 +219,7 @@ final class NodeBuilder {
         epoch: storage.formation.epoch, limits: limits, publicURL: configuration.publicURL)
     lazy var ports = NodePorts(
         sockets: SocketCalls(
-            facts: facts, links: signer, signIns: signIns, changes: changes,
+            rules: rules, links: signer, signIns: signIns, changes: changes,
             conversations: conversations, searches: searches, live: live, work: quotas.work),
         registrations: registrations, signIns: signIns, profiles: profiles, people: people,
         operators: operators, changes: changes, conversations: conversations, searches: searches,

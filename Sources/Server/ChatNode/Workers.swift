@@ -10,6 +10,7 @@ struct Workers {
     let pushes: Pushes
     let bots: BotEvents
     let participation: Participation
+    let settings: SettingsExchange
     let loadMeter: LoadMeter
 
     /// Hands an event to the worker that it concerns, if any.
@@ -18,7 +19,7 @@ struct Workers {
         case .unlisted(let conversation): feeds.note(conversation)
         case .bot(let user), .deviceRevoked(let user, _): bots.note(account: user)
         case .blob(let record, let isDeleted): media.note(record, isDeleted: isDeleted)
-        case .map(let map): participation.adopt(map)
+        case .map(let map): participation.note(applied: map)
         default: break
         }
     }

@@ -9,9 +9,11 @@ package struct MapChanges: Sendable {
 
     let shards: Shards
     let store: ShardStore
+    private let secrets: ClusterSecrets
     private var cluster: ClusterLinks { store.cluster }
 
-    package init(shards: Shards, store: ShardStore) {
+    package init(shards: Shards, store: ShardStore, secrets: ClusterSecrets) {
+        self.secrets = secrets
         self.shards = shards
         self.store = store
     }
@@ -40,22 +42,26 @@ package struct MapChanges: Sendable {
     }
 
     /// Proposes the map after a change, unless that or `check` throws.
+    ///
+    /// - Parameter isParting: the change drops a machine, to which no group sends its log any more.
+    ///   The cluster's key is replaced first, so that no crash can leave the machine's copy valid.
     func propose(
-        _ answer: @escaping Answer<Void>, check: (ClusterMap) throws -> Void = { _ in },
-        change: Change
+        _ answer: @escaping Answer<Void>, isParting: Bool = false,
+        check: (ClusterMap) throws -> Void = { _ in }, change: Change
     ) {
-        commit(change, check: check, answer: { answer($0.map { _ in }) })
+        commit(change, isParting: isParting, check: check, answer: { answer($0.map { _ in }) })
     }
 
     /// The same, with the new map as its answer.
     func commit(
-        _ change: Change, check: (ClusterMap) throws -> Void = { _ in },
+        _ change: Change, isParting: Bool = false, check: (ClusterMap) throws -> Void = { _ in },
         answer: @escaping Answer<ClusterMap>
     ) {
         do {
             let map = try preview(change)
             try check(map)
-            shards.propose(.setMap(map), orRefuse: answer) { _ in answer(.success(map)) }
+            let key = isParting && shards.level.hasKeyChanges ? [secrets.parting] : []
+            shards.propose(inTurn: key + [.setMap(map)], orRefuse: answer) { answer(.success(map)) }
         } catch {
             shards.refuse(answer, error as? ServiceError ?? ServiceError(.internal, "\(error)"))
         }

@@ -2,6 +2,7 @@ package import ChatMedia
 package import ChatModel
 package import Replication
 import ShardStore
+import Synchronization
 
 /// Changes which nodes make up the cluster, and where they stand, as operators ask.
 ///
@@ -11,6 +12,7 @@ package final class Membership: Sendable {
     private let maps: MapChanges
     private let media: MediaKeeper
     private let placements: Placements
+    private let isFinishing: Atomic<Bool> = Atomic(false)
 
     package init(maps: MapChanges, media: MediaKeeper, placements: Placements) {
         self.placements = placements
@@ -49,7 +51,13 @@ package final class Membership: Sendable {
     package func replaceNode(
         _ node: ClusterMap.Node, site: SiteChange = SiteChange(), answer: @escaping Answer<Void>
     ) {
-        maps.propose(answer) {
+        // A node with a key of its own can only have moved: its successor needs an invitation.
+        // Nor is it another machine if only the URL changes.
+        let isSuccessor = maps.store.cluster.map.nodes.contains {
+            $0.number == node.number && $0.fingerprint.isEmpty
+                && ($0.peerAddress != node.peerAddress || $0.url == node.url)
+        }
+        maps.propose(answer, isParting: isSuccessor && !maps.isPresent(node.number)) {
             if site != SiteChange() { try placements.fileGuard.check($0) }
         } change: { map in
             let place = try map.place(of: node.number)
@@ -65,6 +73,11 @@ package final class Membership: Sendable {
             (map.nodes[place].peerAddress, map.nodes[place].url) = (node.peerAddress, node.url)
             map.nodes[place].label(site)
         }
+    }
+
+    /// Stores where clients reach this node.
+    package func announce(url: String, answer: @escaping Answer<Void>) {
+        maps.propose(answer) { $0.nodes[try $0.place(of: maps.store.cluster.node)].url = url }
     }
 
     /// Changes a node's region or zone, or whether it is a standby.
@@ -90,7 +103,7 @@ package final class Membership: Sendable {
             }
             // A lost node may be the very heir that a leaving voter waits for.
             if let leaving = map.nodes.first(where: \.isLeaving),
-                map.isPlain || maps.isPresent(number)
+                maps.isPresent(number) || leaving.number == number
             {
                 throw ServiceError(
                     .conflict,
@@ -102,11 +115,34 @@ package final class Membership: Sendable {
                 throw ServiceError(.invalidArgument, "the last node cannot be removed")
             }
             map.nodes[place].isLeaving = true
+            if !map.nodes.contains(where: \.isCandidate) { try handVotes(of: number, in: &map) }
         }
+    }
+
+    /// The last voter leaves, as when a server moves to another machine. Nodes that have joined
+    /// wait for their votes only so that no single loss stops the cluster, which it would anyway.
+    private func handVotes(of number: NodeNumber, in map: inout ClusterMap) throws {
+        let joined = map.nodes.indices.filter {
+            map.nodes[$0].isJoining && !map.nodes[$0].isLeaving
+        }
+        let heirs = joined.filter { media.report(of: map.nodes[$0].number)?.isFilled == true }
+        guard !heirs.isEmpty else {
+            let other = map.nodes[joined.first ?? 0].number
+            throw ServiceError(
+                .conflict,
+                "node \(number) is the only one that votes, and "
+                    + (joined.isEmpty
+                        ? "the others are standbys: let one vote with 'magpie admin label-node "
+                            + "--node NUMBER --no-standby'"
+                        : "node \(other) lacks some of its data: let it run until 'magpie admin "
+                            + "media status' shows that it has every file"))
+        }
+        for place in heirs { map.nodes[place].label(SiteChange(isStandby: false)) }
     }
 
     private func checkRemoval(of number: NodeNumber, leadingTo map: ClusterMap) throws {
         try maps.requireMajority(under: map, "without node \(number)")
+        if maps.isPresent(number) { try requireKnownHeirs(under: map) }
         guard map.replicaSets.isEmpty else { return try placements.fileGuard.check(map) }
         // The map says that all nodes have everything, but they may not have fetched it yet.
         try maps.requireAllShards()
@@ -123,12 +159,30 @@ package final class Membership: Sendable {
         }
     }
 
+    /// A node that has no vote yet gets none while a voter that has not heard of it is away.
+    private func requireKnownHeirs(under map: ClusterMap) throws {
+        let (wanted, voting) = (maps.layout(of: map).voters, maps.store.reports.get().first?.voters)
+        for heir in wanted where voting?.contains(heir) == false {
+            for away in wanted
+            where !maps.isPresent(away) && voting?.contains(away) == true
+                && !maps.store.cluster.isAcquainted(away, with: heir)
+            {
+                throw ServiceError(
+                    .conflict,
+                    "node \(heir) would have to vote, but node \(away) is away and has not heard "
+                        + "of it: start, replace or remove node \(away) first")
+            }
+        }
+    }
+
     /// Takes a leaving node off the map, once no group has a replica on it.
     package func finishLeaving(_ number: NodeNumber) {
-        maps.propose({ _ in }) { map in
-            guard !placements.fileGuard.needs(number, under: map) else {
-                throw ServiceError(.conflict, "node \(number) still keeps files")
-            }
+        guard !isFinishing.exchange(true, ordering: .acquiring) else { return }
+        let done: Answer<Void> = { [self] _ in isFinishing.store(false, ordering: .releasing) }
+        maps.propose(done, isParting: true) { map in
+            guard map.nodes.contains(where: { $0.number == number && $0.isLeaving }),
+                !placements.fileGuard.needs(number, under: map)
+            else { throw ServiceError(.conflict, "node \(number) is still needed") }
             map.nodes.removeAll { $0.number == number && $0.isLeaving }
         }
     }
@@ -136,7 +190,7 @@ package final class Membership: Sendable {
 
 extension ClusterMap.Node {
     /// An operator who says whether the node is a standby overrules its joining.
-    fileprivate mutating func label(_ change: SiteChange) {
+    mutating func label(_ change: SiteChange) {
         site = change.applied(to: site)
         if change.isStandby != nil { isJoining = false }
     }

@@ -1,4 +1,5 @@
 import ChatEngine
+package import ChatMedia
 package import ChatModel
 package import NodeCore
 package import ShardStore
@@ -10,9 +11,10 @@ import Synchronization
 /// A node leaves step by step, so that none of its clients waits for an answer that cannot come:
 ///
 ///     the map says so ──▶ it is not ready: its sockets are closed with 4001, balancers go by it
-///     they are gone ────▶ it takes no requests any more, and tells the others
+///     they are gone ────▶ it takes no requests any more
+///     its files are safe ▶ it tells the others (``FileHandover``)
 ///     the others know ──▶ its replicas leave their groups (see `ConsensusLoop+Membership`)
-///     no group has one ─▶ it is off the map
+///     no group has one ─▶ the key is replaced, it is off the map, and ``NodeHooks/left`` is called
 package final class Participation: Sendable {
     private let shards: Shards
     private let store: ShardStore
@@ -23,13 +25,19 @@ package final class Participation: Sendable {
     private let loadMeter: LoadMeter
     private let disk: DiskWatch
     private let notice: @Sendable (String) -> Void
+    private let media: MediaKeeper
+    private let left: @Sendable (_ isDataSafe: Bool) -> Void
     private let secondsLeaving = Atomic(0)
+    private let handover: Mutex<FileHandover> = Mutex(FileHandover())
+    private let flushedNodes: Mutex<[UInt16]> = Mutex([])
 
     package init(
         shards: Shards, store: ShardStore, meters: NodeMeters, acceptance: Acceptance,
         voters: VoterWatch, roster: RosterKeeper, loadMeter: LoadMeter, disk: DiskWatch,
+        media: MediaKeeper, left: @escaping @Sendable (_ isDataSafe: Bool) -> Void,
         notice: @escaping @Sendable (String) -> Void
     ) {
+        (self.media, self.left) = (media, left)
         self.shards = shards
         self.store = store
         self.meters = meters
@@ -52,12 +60,24 @@ package final class Participation: Sendable {
         acceptance.tick()
     }
 
+    /// Follows a map that was just applied. A node without a ``Roster`` has only its tables to find
+    /// its peers by after a crash, so a new list of nodes is flushed.
+    package func note(applied map: ClusterMap) {
+        adopt(map)
+        let nodes = map.nodes.map(\.number)
+        guard !map.hasJoins, flushedNodes.withLock({ exchange(&$0, with: nodes) }) != nodes else {
+            return
+        }
+        store.flush { _ in }
+    }
+
     /// Follows a map from now on, unless it is older than the present one.
     ///
     /// - Parameter isStored: it is from before the start. A node that has left never stores the map
     ///   that says so, since it has no replica by then.
     package func adopt(_ map: ClusterMap, isStored: Bool = false) {
         let before = cluster.map
+        let wasLeaving = before.nodes.contains { $0.number == cluster.node && $0.isLeaving }
         guard cluster.take(map) else { return }
         if !isStored { roster.note(map) }
         let nodes = map.nodes.map { "\($0.number)" + ($0.isLeaving ? " (leaving)" : "") }
@@ -65,7 +85,10 @@ package final class Participation: Sendable {
         notice("map \(map.epoch) of the cluster: nodes \(nodes)")
         tellOfMovedNodes(in: map, after: before)
         let own = map.nodes.first { $0.number == cluster.node }
-        if own == nil {
+        if own == nil, wasLeaving, !isStored {
+            notice("this node, \(cluster.node), was removed from the cluster")
+            left(handover.withLock { $0.isSafe })
+        } else if own == nil {
             notice("this node, \(cluster.node), was removed from the cluster: stop it")
         } else if own?.isLeaving == true, isStored {
             notice(
@@ -78,6 +101,15 @@ package final class Participation: Sendable {
         meters.isOut.store(own == nil, ordering: .relaxed)
         secondsLeaving.store(0, ordering: .relaxed)
         if !cluster.isMember { gossip() }
+    }
+
+    private func handFilesOver(isLeaving: Bool) {
+        guard isLeaving else { return handover.withLock { $0 = FileHandover() } }
+        let (map, isOut) = (cluster.map, meters.isOut.load(ordering: .relaxed))
+        var reports: [UInt16: MediaReport] = [:]
+        for node in map.staying { reports[node] = media.report(of: node) }
+        let due = handover.withLock { $0.step(reports, under: map, takesUploads: !isOut) }
+        for node in due { media.verify(at: node) }
     }
 
     /// Logs each address in which a new map has come to differ from this node's file.
@@ -104,6 +136,7 @@ package final class Participation: Sendable {
         voters.tick()
         roster.note(cluster.map)
         let isLeaving = !meters.isMember.load(ordering: .relaxed)
+        handFilesOver(isLeaving: isLeaving)
         if isLeaving, !meters.isOut.load(ordering: .relaxed) { drain() }
         gossip()
     }
@@ -123,7 +156,8 @@ package final class Participation: Sendable {
         let isOut = meters.isOut.load(ordering: .relaxed)
         let isLeaving = !meters.isMember.load(ordering: .relaxed)
         // The others let a node go that is not ready and has no load.
-        let shown = isOut ? 0 : isLeaving ? max(loadMeter.load, Gossip.loadMin) : loadMeter.load
+        let isDone = isOut && handover.withLock { $0.isOver }
+        let shown = isDone ? 0 : isLeaving ? max(loadMeter.load, Gossip.loadMin) : loadMeter.load
         cluster.note(isFull: !disk.takesAll)
         store.tellPeers(
             load: shown, isReady: meters.isReady,

@@ -15,14 +15,21 @@ import Synchronization
 /// The composition root: opens the node on the real disk, puts the front end before it, and takes
 /// both down in order.
 package struct MagpieServer: Sendable {
-    /// The settings once more, as files and variables have them now.
-    package typealias Reread = @Sendable () throws(ConfigurationError) -> ServerConfiguration
+    /// The settings once more, as files and variables have them now. A relay has no sources.
+    package typealias Reread =
+        @Sendable () throws(ConfigurationError) -> (ServerSettings?, ServerConfiguration)
 
     /// What came to an end first: the node is open, or the front end does not serve any more.
     private enum Event: Sendable {
         case opened(Result<ChatNode, any Error>)
         case served(Result<Void, any Error>)
     }
+
+    /// What stands before the node is open.
+    private typealias Parts = (
+        opener: NodeOpener, group: any EventLoopGroup, gateway: Gateway,
+        certificate: TLSCertificates?, provider: ProviderService, push: PushWiring, bots: BotWiring
+    )
 
     private let configuration: ServerConfiguration
     private let logger: Logger
@@ -38,7 +45,10 @@ package struct MagpieServer: Sendable {
     }
 
     private var reread: Reread {
-        { () throws(ConfigurationError) in try source.read().configuration() }
+        { () throws(ConfigurationError) in
+            let settings = try source.read()
+            return (settings, try settings.configuration())
+        }
     }
 
     /// Serves until SIGTERM or SIGINT, then stops gracefully. `onReady` gets the URL once clients
@@ -64,9 +74,10 @@ package struct MagpieServer: Sendable {
             manager.ready("serves \(url)")
             onReady(url)
         }
+        let (inForce, leaving) = (SettingsInForce(settings), Leaving())
         let reload = Reload(
             started: configuration, reread: reread, gateway: gateway, certificate: certificate,
-            manager: manager, logger: logger)
+            manager: manager, logger: logger, inForce: inForce)
         let reloading = Task { await reload.run() }
         defer { reloading.cancel() }
 
@@ -76,27 +87,29 @@ package struct MagpieServer: Sendable {
             // systemd would end a service that says so and stays.
             restart.isDue ? manager.status("restarts") : manager.stopping()
         }
-        Task { ended.yield(.opened(await opener.open { announcement.isReady() })) }
+        let (ready, readiness) = AsyncStream<Void>.makeStream()
+        Task {
+            let opened = await opener.open { isDataSafe in
+                leaving.note(isDataSafe: isDataSafe)
+                Task { await gateway.stop() }
+            } onReady: {
+                announcement.isReady()
+                readiness.finish()
+            }
+            ended.yield(.opened(opened))
+        }
         var iterator = events.makeAsyncIterator()
         switch await iterator.next() {
         case .opened(.success(let node)):
-            let host = host(of: node, opener, gateway, certificate, provider, bots)
-            OperatorToken(secrets: node.secrets).keep(in: configuration.data, logger)
-            let checking = provider.start(for: node.providerAccounts, secrets: node.secrets)
-            push.start(
-                node.pushes, links: node.ports.sockets.links, clock: opener.seams.clock,
-                logger: logger)
-            bots.start(node, opener.seams, logger: logger)
-            gateway.open(node.ports, host) { [reports = node.reports] in reports.clusterMap.urls }
+            inForce.attach(node.settings)
+            let parts: Parts = (opener, group, gateway, certificate, provider, push, bots)
+            let stop = start(node, parts, ready: ready)
             let first = FirstAccount(ports: node.ports, settings: configuration, logger: logger)
             announcement.isOpen { first.announce(at: $0, showing: onFirstLink) }
-            let seed = node.secrets.secret(for: "certificates")
-            let keeping = Task { await certificate?.keep(accountSeed: seed, on: group) }
             let end = await iterator.next()
-            keeping.cancel()
-            checking.cancel()
-            await checking.value
+            await stop()
             await opener.close(node)
+            try await leaving.finish(configuration, logger: logger)
             try? await group.shutdownGracefully()
             if case .served(let result) = end { try result.get() }
             if restart.isDue { try restart.perform() }
@@ -114,15 +127,55 @@ package struct MagpieServer: Sendable {
         }
     }
 
+    /// Puts the node behind the gateway, and starts what works beside it. Returns what stops that.
+    private func start(_ node: ChatNode, _ parts: Parts, ready: AsyncStream<Void>)
+        -> @Sendable () async -> Void
+    {
+        let (seams, group, gateway) = (parts.opener.seams, parts.group, parts.gateway)
+        let host = host(of: node, parts)
+        node.settings.rules.follow { gateway.rateFactor.set($0.rateFactor) }
+        OperatorToken(secrets: node.secrets).keep(in: configuration.data, logger)
+        let checking = parts.provider.start(
+            for: node.providerAccounts, secrets: node.secrets, nodes: node.settings)
+        parts.push.start(
+            node.pushes, links: node.ports.sockets.links, clock: seams.clock, logger: logger)
+        parts.bots.start(node, seams, logger: logger)
+        gateway.open(node.ports, host) { [reports = node.reports] in reports.clusterMap.urls }
+        let follower = KeyFollower(
+            node: node, certificate: parts.certificate, nodeKeys: parts.opener.peers?.keys,
+            group: group, logger: logger)
+        let own = node.configuration.cluster.flatMap { cluster in
+            cluster.hasPeers ? cluster.nodes.first { $0.number == cluster.node } : nil
+        }
+        let url = own.map { AnnouncedURL(configuration, peer: $0.peerAddress) }
+        url?.rememberIfNew()
+        let keeping = Task {
+            await parts.certificate?.showKept(accountSeed: follower.accountSeed, on: group)
+            // A node that has not caught up may have an outdated key or map.
+            for await _ in ready {}
+            if Task.isCancelled { return }
+            async let announced: Void? = url?.announce(
+                node.membership, node.reports, on: group, logger: logger)
+            await follower.run()
+            await announced
+        }
+        return {
+            keeping.cancel()
+            checking.cancel()
+            await checking.value
+        }
+    }
+
     /// Starts the event loops, and prepares a node whose pools suit the machine as well.
     private func startThreads(
         onFailure: @escaping @Sendable (String) -> Void
     ) throws -> (MultiThreadedEventLoopGroup, NodeOpener) {
+        try configuration.requireMemory()
         let threads = ThreadPlan(configuration, on: .present)
         threads.log(to: logger)
         let group = MultiThreadedEventLoopGroup(numberOfThreads: threads.eventLoops)
         let opener = try NodeOpener(
-            configuration, threads: threads, openFilesMax: ProcessLimits.raiseOpenFiles(),
+            settings, threads: threads, openFilesMax: ProcessLimits.raiseOpenFiles(),
             group: group, logger: logger, onFailure: onFailure)
         for loop in group.makeIterator() {
             loop.execute { opener.seams.scheduler.borrowEventLoop { loop.execute($0) } }
@@ -131,21 +184,25 @@ package struct MagpieServer: Sendable {
     }
 
     /// Makes the gateway's host, and starts the jobs and the joins that it reports on.
-    private func host(
-        of node: ChatNode, _ opener: NodeOpener, _ gateway: Gateway,
-        _ certificate: TLSCertificates?,
-        _ provider: ProviderService, _ bots: BotWiring
-    ) -> NodeHost {
+    private func host(of node: ChatNode, _ parts: Parts) -> NodeHost {
+        let (opener, group, gateway, certificate, provider, _, bots) = parts
         let seams = opener.seams
+        let rehearsal = StartRehearsal(
+            source: source, running: configuration, seams: seams, group: group)
         let doorkeeper = Doorkeeper(
             configuration: configuration, cluster: node.configuration.cluster,
-            identity: opener.peers?.identity, admissions: node.admissions, reports: node.reports,
+            keeper: opener.peers?.keys, secrets: node.secrets, admissions: node.admissions,
+            reports: node.reports,
             sharedSettings: { SharedSettings((try? source.read()) ?? settings) },
-            restart: { restart.request { await gateway.stop() } }, logger: logger)
+            rehearseStart: {
+                try restart.requireProgram()
+                return try rehearsal.run()
+            }, restart: { restart.request { await gateway.stop() } }, logger: logger)
         opener.peers?.link.takeJoins { await doorkeeper.take($0, $1, from: $2) }
         let nightly = NightlyBackup(
             node.backups, of: node.configuration, meters: node.meters, configuration.backup, seams,
-            logger, keeper: { [reports = node.reports] in reports.backupKeeper })
+            logger, keeper: { [reports = node.reports] in reports.backupKeeper },
+            others: { [rules = node.settings.rules] in rules.others })
         let copies = SideCopies(
             places: nightly.places,
             former: FormerPlaces(
@@ -155,7 +212,7 @@ package struct MagpieServer: Sendable {
         SideCopyJob(copies, meters: node.meters, seams, logger).start()
         return NodeHost(
             node: node, seams: seams, gateway: gateway, certificate: certificate,
-            outsideURL: configuration.outsideURL, nightly: nightly, copies: copies, bots: bots,
+            configuration: configuration, nightly: nightly, copies: copies, bots: bots,
             doorkeeper: doorkeeper, providerWarning: { provider.trouble.warning })
     }
 
@@ -189,8 +246,6 @@ extension ServerConfiguration {
         var policy = GatewayPolicy()
         policy.allowedOrigins = origins + (cluster?.nodes.map(\.url) ?? [])
         policy.trustedProxies = trustedProxies
-        policy.registration = registration
-        policy.isOpenOnlyLocally = isOpenOnlyLocally
         if let relayTokenFile { policy.relayTokens = try RelayTokens.read(relayTokenFile) }
         return policy
     }

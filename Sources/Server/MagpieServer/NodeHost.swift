@@ -5,6 +5,8 @@ import Gateway
 import NodeCore
 import Platform
 import Session
+import ShardStore
+import Synchronization
 
 /// What the front end needs from the program: time, randomness, how the node is, and the operator's
 /// word.
@@ -14,26 +16,29 @@ final class NodeHost: GatewayHost {
     private let token: OperatorToken
     private let random: any RandomSource
 
-    /// Takes the parts of the node that it needs. `outsideURL` is where people reach the server
-    /// from elsewhere, when that is known.
+    /// Takes the parts of the node that it needs.
     init(
         node: ChatNode, seams: NodeSeams, gateway: Gateway, certificate: TLSCertificates? = nil,
-        outsideURL: String? = nil, nightly: NightlyBackup? = nil, copies: SideCopies? = nil,
+        configuration: ServerConfiguration = ServerConfiguration(), nightly: NightlyBackup? = nil,
+        copies: SideCopies? = nil,
         bots: BotWiring? = nil, doorkeeper: Doorkeeper? = nil,
         providerWarning: @escaping @Sendable () -> String? = { nil }
     ) {
         source = StatusSource(
-            reports: node.reports, meters: node.meters, facts: node.ports.sockets.facts,
+            reports: node.reports, meters: node.meters, rules: node.settings.rules,
             pushes: node.pushes, botEvents: node.botEvents, bots: bots, gateway: gateway,
             certificate: certificate, nightly: nightly, copies: copies,
             providerWarning: providerWarning, directory: node.configuration.directory,
-            outsideURL: outsideURL, clock: seams.clock, startedMs: seams.clock.wallMilliseconds())
+            outsideURL: configuration.outsideURL, clock: seams.clock,
+            startedMs: seams.clock.wallMilliseconds())
         admin = AdminCalls(
             operators: node.ports.operators, programs: node.programs.accounts,
             registrations: node.ports.registrations,
             signIns: node.ports.signIns, membership: node.membership, placements: node.placements,
             splits: node.splits, doorkeeper: doorkeeper,
-            secrets: node.secrets,
+            keys: KeyChanger(
+                configuration: configuration, secrets: node.secrets, admissions: node.admissions,
+                reports: node.reports),
             retention: node.retention, store: node.store, media: node.media, status: source)
         token = OperatorToken(secrets: node.secrets)
         random = seams.random
@@ -56,7 +61,9 @@ final class NodeHost: GatewayHost {
     func takesWrites() -> Bool { source.reports.takesWrites }
 
     func status(forOperator: Bool) -> any Encodable {
-        ServerStatus(source.figures, forOperator: forOperator)
+        ServerStatus(
+            source.figures, forOperator: forOperator, disagreements: source.rules.disagreements,
+            level: admin.store.cluster.level.rawValue)
     }
 
     func metrics() -> String { source.figures.metrics }
@@ -73,6 +80,12 @@ final class NodeHost: GatewayHost {
     }
 
     // MARK: Operators
+
+    func confirmKey() async throws {
+        try await withCheckedThrowingContinuation { (known: CheckedContinuation<Void, any Error>) in
+            token.secrets.confirm { known.resume(with: $0) }
+        }
+    }
 
     func isOperator(token: String) -> Bool { self.token.matches(token) }
 

@@ -18,8 +18,8 @@ final class NodeOpener: Sendable {
     let seams: NodeSeams
     /// How many clients may be connected without taking a file from the storage.
     let connectionsMax: Int
-    /// The channels to other nodes, and the key that opens them.
-    let peers: (link: PeerLink, identity: PeerIdentity?)?
+    /// The channels to other nodes, and the keys that open them.
+    let peers: (link: PeerLink, keys: NodeKeyKeeper)?
     private let configuration: NodeConfiguration
     private let starter: any Lane
     private let logger: Logger
@@ -28,10 +28,12 @@ final class NodeOpener: Sendable {
 
     /// `openFilesMax` is what the process may have open in all.
     init(
-        _ configuration: ServerConfiguration, threads: ThreadPlan, openFilesMax: Int,
+        _ settings: ServerSettings, threads: ThreadPlan, openFilesMax: Int,
         group: any EventLoopGroup, logger: Logger, onFailure: @escaping @Sendable (String) -> Void
     ) throws {
+        let configuration = settings.resolved
         var node = configuration.node
+        node.sharedSettings = settings.comparedValues
         node.cores = threads.machine.cores
         node.pools = threads.pools
         node.openFilesMax = NodeConfiguration.openFiles(ofAllowed: openFilesMax)
@@ -40,8 +42,14 @@ final class NodeOpener: Sendable {
         self.logger = logger
         self.onFailure = onFailure
         var seams = NodeSeams.linux
+        try Departure(from: configuration.data, seams.fileSystem).requireNone()
         let peering = try Peering(configuration, seed: seams.random.word())
-        peers = peering.map { (PeerLink($0.link, group: group, logger: logger), $0.link.tls) }
+        peers = try peering.map {
+            let link = PeerLink($0.link, group: group, logger: logger)
+            let keys = try NodeKeyKeeper(
+                in: configuration.data, link: link, configured: $0.link.tls)
+            return (link, keys)
+        }
         seams.peers = peers.map { PeerPort($0.link) }
         node.cluster = peering?.cluster
         self.configuration = node
@@ -54,7 +62,10 @@ final class NodeOpener: Sendable {
 
     /// Opens the node; `onReady` is called once it serves. A node that is alone has applied its log
     /// then; one of a cluster may wait for others, and says so to whoever asks.
-    func open(onReady: @escaping @Sendable () -> Void) async -> Result<ChatNode, any Error> {
+    func open(
+        onLeft: @escaping @Sendable (_ isDataSafe: Bool) -> Void,
+        onReady: @escaping @Sendable () -> Void
+    ) async -> Result<ChatNode, any Error> {
         do {
             let upgrade = UpgradeWatch(
                 directory: configuration.directory, seams: seams, logger: logger)
@@ -63,13 +74,16 @@ final class NodeOpener: Sendable {
                     configuration, seams: seams, progress: note, notice: notice,
                     done: { continuation.resume(with: $0) })
             }
-            return .success(try await openFormed(upgrade, onReady: onReady))
+            return .success(try await openFormed(upgrade, onLeft: onLeft, onReady: onReady))
         } catch {
             return .failure(error)
         }
     }
 
-    private func openFormed(_ upgrade: UpgradeWatch, onReady: @escaping @Sendable () -> Void)
+    private func openFormed(
+        _ upgrade: UpgradeWatch, onLeft: @escaping @Sendable (Bool) -> Void,
+        onReady: @escaping @Sendable () -> Void
+    )
         async throws -> ChatNode
     {
         let opened = Mutex<ChatNode?>(nil)
@@ -84,6 +98,7 @@ final class NodeOpener: Sendable {
                 },
                 failed: { onFailure($0.description) }, incident: notice, progress: note)
             hooks.damage = { [logger] in logger.warning("\($0)") }
+            hooks.left = onLeft
             hooks.willWrite = upgrade.takeCheckpoint
             starter.submit { [configuration, seams, hooks] in
                 do {

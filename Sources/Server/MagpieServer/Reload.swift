@@ -12,6 +12,8 @@ struct Reload: Sendable {
     let certificate: TLSCertificates?
     let manager: ServiceManager
     let logger: Logger
+    /// Nil for a relay.
+    var inForce: SettingsInForce?
     private let hadTerminal = isatty(STDIN_FILENO) == 1
 
     /// Until the task is cancelled.
@@ -20,17 +22,17 @@ struct Reload: Sendable {
         for await _ in await UnixSignalsSequence(trapping: .sighup) {
             guard !hadTerminal || isatty(STDIN_FILENO) == 1 else { return await gateway.stop() }
             manager.reloading()
-            take(&current)
+            await take(&current)
             manager.ready()
         }
     }
 
-    private func take(_ current: inout ServerConfiguration) {
+    private func take(_ current: inout ServerConfiguration) async {
         certificate?.reload()
-        let new: ServerConfiguration
+        let (settings, new): (ServerSettings?, ServerConfiguration)
         let policy: GatewayPolicy
         do {
-            new = try reread()
+            (settings, new) = try reread()
             policy = try new.readPolicy()
         } catch {
             logger.error("the settings stay as they are: \(error)")
@@ -39,6 +41,7 @@ struct Reload: Sendable {
         var taken = new.changes(from: current).reloadable
         if policy.relayTokens != gateway.policy.relayTokens { taken.append("relay tokens") }
         gateway.apply(policy)
+        if let settings { await inForce?.reload(settings) }
         let left = new.changes(from: started).needRestart
         let restart = left.isEmpty ? "not needed" : "needed for " + left.joined(separator: ", ")
         LogOutput.standardError.level = new.logLevel

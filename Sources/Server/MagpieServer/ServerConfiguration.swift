@@ -113,6 +113,7 @@ package struct ServerConfiguration: Sendable, Equatable {
     var node: NodeConfiguration {
         var node = NodeConfiguration(directory: data)
         node.publicURL = publicURL
+        (node.registration, node.isOpenOnlyLocally) = (registration, isOpenOnlyLocally)
         node.isPushing = push.isOn
         node.offersEncryption = offersEncryption
         node.passwordCost = passwordHashing == "weak" ? .weak : .standard

@@ -26,6 +26,12 @@ package struct NodeConfiguration: Sendable {
     package var isPushing = false
     /// False refuses first identities and first key epochs.
     package var offersEncryption = true
+    /// Who may make an account.
+    package var registration: Registration.Mode = .open
+    /// See ``PeopleRules/isOpenOnlyLocally``.
+    package var isOpenOnlyLocally: Bool = false
+    /// See ``NodeSettings/values``.
+    package var sharedSettings: [String: [String]] = [:]
     /// Bytes for memtables and caches together.
     package var memoryBudget = 512 << 20
     /// Bytes of disk that it may take; nil: as many as the volume has.
@@ -151,4 +157,24 @@ package enum NodeLimits {
     package static let lastSeenRowsMax = 4_096
     /// Users asked about in one presence question or watch.
     package static let presenceUsersMax = 512
+}
+
+extension NodeConfiguration {
+    /// Why a node cannot start with its disk budget, or nil.
+    package var budgetObjection: String? {
+        guard let budget = diskBudget, budget < diskPolicy.budgetMin else { return nil }
+        return "a disk budget of \(budget >> 20) MB is too small: the minimum grows with memory, "
+            + "and with this much it is \(diskPolicy.budgetMin >> 20) MB. Raise diskBudget or "
+            + "lower memory"
+    }
+
+    /// What the other nodes are told of it.
+    package var settings: NodeSettings {
+        var rules = PeopleRules()
+        (rules.registration, rules.isOpenOnlyLocally) = (registration, isOpenOnlyLocally)
+        rules.rateFactor = limits.isRateLimited ? limits.rateFactor : nil
+        (rules.fileBytes, rules.userQuota) = (limits.mediaBytes, media.userQuota)
+        rules.tokenMs = limits.tokenMs
+        return NodeSettings(node: cluster?.node ?? 1, rules: rules, values: sharedSettings)
+    }
 }

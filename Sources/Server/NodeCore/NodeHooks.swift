@@ -14,6 +14,9 @@ package struct NodeHooks: Sendable {
     package var damage: @Sendable (String) -> Void
     /// The start has judged the data directory, and is about to change it. It blocks.
     package var willWrite: @Sendable () throws -> Void = {}
+    /// Once: the node has left its cluster in good order. It is told whether the others are known
+    /// to have all of its data.
+    package var left: @Sendable (_ isDataSafe: Bool) -> Void = { _ in }
 
     package init(
         ready: @escaping @Sendable () -> Void,

@@ -74,6 +74,7 @@ struct Join: AsyncParsableCommand, SettingScope {
         guard let service else {
             let command = "magpie serve --config \(path.shellWord)"
             say("the node starts; next time, start it with: \(command)")
+            say("that fails if the disk is lost, where --data alone would begin an empty server")
             Task { try await progress.follow() }
             StopSignals.prepareServer()
             source.file = path
@@ -99,7 +100,7 @@ struct Join: AsyncParsableCommand, SettingScope {
         try asNode(joiner.storeKey)
         let welcome = try await joiner.join(at: own, url: url, site: site.change)
         say("admitted as node \(welcome.node), at \(own.text) for nodes and \(url) for clients")
-        try asNode { try settings.inherit(welcome.settings).map(say) ?? () }
+        try asNode { for note in try settings.inherit(welcome.settings) { say(note) } }
         try save(&settings)
         try asNode { try joiner.finish(welcome) }
     }

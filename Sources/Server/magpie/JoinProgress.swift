@@ -21,7 +21,8 @@ struct JoinProgress: Sendable {
         var (shown, access): (String?, OperatorAccess?)
         for round in 0... {
             try await ContinuousClock().sleep(for: .milliseconds(round < 10 ? 500 : 2_000))
-            if access?.token == nil,
+            // The token changes once the node has caught up with a cluster that has a newer key.
+            if access?.token == nil || access?.token != access?.server?.token,
                 let server = RunningServer.all().first(where: { $0.directory == path })
             {
                 access = await OperatorAccess(to: server)
@@ -61,10 +62,13 @@ struct JoinProgress: Sendable {
                     + "(\(sized(media.missingBytes)))")
         }
         let plan = try ClusterPlan(body: await access.ask(.plan(without: nil)))
-        return vote(of: own, shards, plan)
+        let away = status.nodes?.first { !$0.connected && plan.voters.contains($0.node) }
+        return vote(of: own, shards, plan, away: away?.node)
     }
 
-    private func vote(of own: NodeStatus, _ shards: [ShardStatus], _ plan: ClusterPlan) -> Stage {
+    private func vote(
+        of own: NodeStatus, _ shards: [ShardStatus], _ plan: ClusterPlan, away: UInt16?
+    ) -> Stage {
         let joined = "Node \(own.node) has joined, and serves clients at \(own.url)."
         if own.joining == true {
             let step = plan.steps.first {
@@ -87,7 +91,8 @@ struct JoinProgress: Sendable {
             $0.voters.contains(own.node) && $0.role != "learner" && $0.changingVoters == nil
                 && $0.voters.count >= min(3, plan.voters.count)
         }
-        guard votes else { return .underWay("waits for its vote") }
+        let reason = away.map { "; node \($0) is away: start, replace or remove that first" }
+        guard votes else { return .underWay("waits for its vote" + (reason ?? "")) }
         let voters = (shards.first?.voters ?? []).sorted().map { "\($0)" }.joined(separator: ", ")
         return .done("\(joined) It has all data. The nodes \(voters) vote.")
     }

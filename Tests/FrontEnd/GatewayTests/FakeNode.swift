@@ -37,10 +37,14 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
     let state = Mutex(State())
     let links: any MediaLinks = FakeLinks()
 
-    init(publicURL: String? = nil, change: (inout Limits) -> Void = { _ in }) {
+    init(
+        publicURL: String? = nil, rules: PeopleRules = PeopleRules(),
+        change: (inout Limits) -> Void = { _ in }
+    ) {
         var limits = Limits()
         change(&limits)
-        facts = NodeFacts(id: "node-1", epoch: 7, limits: limits, publicURL: publicURL)
+        facts = NodeFacts(
+            id: "node-1", epoch: 7, limits: limits, publicURL: publicURL, rules: rules)
     }
 
     /// Something of what the node saw.
@@ -168,7 +172,7 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         reply(answer, .success(signedIn(request.username)))
     }
 
-    func refresh(_ identity: Identity, answer: @escaping Answer<SignedIn>) {
+    func refresh(_ identity: Identity, token: String, answer: @escaping Answer<SignedIn>) {
         reply(answer, .success(signedIn("again")))
     }
 

@@ -34,6 +34,7 @@ struct FakeHost: GatewayHost {
         return .people(.settings(membersMayInvite: false, defaultGroups: []))
     }
     func randomSeed() -> UInt64 { 42 }
+    func confirmKey() async throws {}
     func isOperator(token: String) -> Bool { token == "operator" }
     var outsideURL: String? { nil }
     func answer(toChallenge token: String) -> String? { token + ".thumbprint" }

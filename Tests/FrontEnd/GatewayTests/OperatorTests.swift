@@ -141,7 +141,9 @@ struct OperatorTests {
 
     @Test("closed registration lets in who has a link")
     func closedRegistration() async throws {
-        try await withGateway(configure: { $0.policy.registration = .closed }) { gateway in
+        var rules = PeopleRules()
+        rules.registration = .closed
+        try await withGateway(node: FakeNode(rules: rules)) { gateway in
             #expect(
                 try await gateway.request("GET", "/v1/registration").text
                     == #"{"open":false,"mode":"closed"}"#)
@@ -152,7 +154,8 @@ struct OperatorTests {
                 "POST", "/v1/accounts",
                 json: #"{"username":"ada","password":"12345678","invite":"welcome"}"#)
             #expect(invited.status == 201)
-            gateway.gateway.apply(GatewayPolicy())
+        }
+        try await withGateway { gateway in
             #expect(
                 try await gateway.request("GET", "/v1/registration").text
                     == #"{"open":true,"mode":"open"}"#)

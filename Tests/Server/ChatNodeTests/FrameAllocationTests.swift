@@ -84,7 +84,7 @@ import WireProtocol
             let channel = EmbeddedChannel(loop: events)
             try channel.pipeline.syncOperations.addHandler(
                 loop.makeSocket(UpgradeRequest(encoding: encoding, address: "test"), channel))
-            let token = try #require(world.node).token(for: user)
+            let token = try #require(world.token(for: user))
             let resume = Resume(epoch: loop.node.facts.epoch, position: .start, have: [])
             try channel.writeInbound(
                 frame(.auth(.token(token), resume: resume), encoding))

@@ -255,7 +255,7 @@ import Testing
         let people = try People(seed: 6)
         let world = people.world
         _ = people.socket(1, people.ann)
-        let token = try #require(world.node?.token(for: people.ann))
+        let token = try #require(world.token(for: people.ann))
         let before = world.call {
             $0.ports.signIns.authenticate(.token(token), reading: nil, answer: $1)
         }

@@ -24,11 +24,12 @@ import Testing
     private func finish(
         _ count: Int, by user: Identity, in world: SimulatedNode, wrong: Int? = nil
     ) throws -> Answers {
+        let token = try #require(world.token(for: user))
         let ports = try (0..<count).map { number in
             let hash = number == wrong ? SHA256.hash([]) : nil
             let request = UploadRequest(type: "text/plain", size: nil, contentHash: hash)
             let begun = world.call {
-                $0.ports.uploads.beginUpload(request, token: $0.token(for: user), answer: $1)
+                $0.ports.uploads.beginUpload(request, token: token, answer: $1)
             }
             return try #require(begun).get()
         }

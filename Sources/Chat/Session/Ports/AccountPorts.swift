@@ -15,7 +15,7 @@ package protocol RegistrationPort: Sendable {
 /// Signs devices in and out.
 package protocol SignInPort: Sendable {
     func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>)
-    func refresh(_ identity: Identity, answer: @escaping Answer<SignedIn>)
+    func refresh(_ identity: Identity, token: String, answer: @escaping Answer<SignedIn>)
     func signOut(_ identity: Identity, device: DeviceID, answer: @escaping Answer<Void>)
     func devices(_ identity: Identity, answer: @escaping Answer<[DeviceView]>)
     func issueTicket(_ identity: Identity, answer: @escaping Answer<Ticket>)

@@ -8,13 +8,16 @@ package struct Identity: Equatable, Sendable {
     package var device: DeviceID
     /// When the token ends.
     package var expiresAtMs: Milliseconds
-    /// Which of the cluster's keys proved it.
+    /// The ``ClusterKey/generation`` that proved it.
     package var key: UInt64 = 0
     /// The rows that are known to be up to date for this one HTTP request, beside the user's own.
     /// Nil on a socket, where each question needs its own read barrier.
     package var confirmed: ReadScope?
     /// It is a bot or a webhook.
     package var isProgram = false
+
+    /// The device of a change that the server makes in somebody's name.
+    package static let noDevice: DeviceID = DeviceID(high: 0, low: 0)
 
     package init(user: UserID, device: DeviceID, expiresAtMs: Milliseconds) {
         self.user = user

@@ -33,8 +33,14 @@ package final class NodeFacts: Sendable {
     package let limits: Limits
     /// Configured public URL, or nil: follow the request's Host.
     package let publicURL: String?
+    /// The strictest rules of all nodes, to which ``limits`` are set as well.
+    package let rules: PeopleRules
 
-    package init(id: String, epoch: UInt64, limits: Limits, publicURL: String?) {
+    package init(
+        id: String, epoch: UInt64, limits: Limits, publicURL: String?,
+        rules: PeopleRules = PeopleRules()
+    ) {
+        self.rules = rules
         self.id = id
         self.epoch = epoch
         self.limits = limits

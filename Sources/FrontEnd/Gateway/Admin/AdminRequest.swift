@@ -99,6 +99,17 @@ package enum AdminRequest: Equatable, Sendable {
         }
     }
 
+    /// Whether it concerns only the node that is asked. Operators need these calls without a
+    /// majority, so the node judges their token by the key that it has.
+    var isLocal: Bool {
+        switch self {
+        case .server, .nodes, .shards, .relays, .load, .hot, .media, .verifyMedia, .plan, .flush,
+            .purge, .searchFiles, .deleteCopy, .joining(.state):
+            true
+        default: false
+        }
+    }
+
     /// The line of the audit log; nil for a request that changes nothing.
     var auditText: String? {
         let words: String? =

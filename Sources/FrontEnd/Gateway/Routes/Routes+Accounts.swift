@@ -80,7 +80,7 @@ extension Routes {
     ) async throws -> Response {
         var body = body
         body.network = context.caller.network
-        body.mode = reception.policy.registration(for: context.caller)
+        body.mode = node.sockets.facts.rules.registration(for: context.caller)
         let what = body.isGuest ? "guest admitted" : "account made"
         let signedIn = try await audited(what, Audit.name(typed: body.username), context) {
             try await answer { [body] in node.registrations.register(body, answer: $0) }
@@ -93,7 +93,7 @@ extension Routes {
     ) async throws -> Response {
         var wish = try await peopleBody(request).wishedName()
         wish.network = context.caller.network
-        wish.mode = reception.policy.registration(for: context.caller)
+        wish.mode = node.sockets.facts.rules.registration(for: context.caller)
         try await answer { [wish] in node.registrations.checkName(of: wish, answer: $0) }
         return Self.noContent
     }
@@ -105,7 +105,7 @@ extension Routes {
         let state = try await answer {
             node.registrations.state(from: context.caller.network, answer: $0)
         }
-        let setting = reception.policy.registration(for: context.caller)
+        let setting = node.sockets.facts.rules.registration(for: context.caller)
         return reply(request) {
             $0.registration(
                 state.mode(setting: setting), isEmpty: state.isEmpty,
@@ -154,8 +154,9 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identityForSetUp(request)
-        return session(
-            request, context, .ok, try await answer { node.signIns.refresh(identity, answer: $0) })
+        let token = Self.bearerToken(request) ?? ""
+        let renewed = try await answer { node.signIns.refresh(identity, token: token, answer: $0) }
+        return session(request, context, .ok, renewed)
     }
 
     func session(

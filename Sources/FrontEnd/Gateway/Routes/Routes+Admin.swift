@@ -17,9 +17,11 @@ extension Routes {
     ) -> Route {
         Route(method, path) { request, context in
             var asker: Identity?
-            if let first { asker = try await require(first, request, context) }
+            if let first { asker = try await require(first, request, context, isLocal: true) }
             let asked = try await read(request, context)
-            if asked.right != first { asker = try await require(asked.right, request, context) }
+            if asked.right != first || asker == nil {
+                asker = try await require(asked.right, request, context, isLocal: asked.isLocal)
+            }
             let answer = try await audited(asked.auditText, by: asker, context) {
                 try await host.administer(asked, by: asker)
             }
@@ -34,10 +36,14 @@ extension Routes {
     }
 
     /// The operator's account that asks, or nil for the operator's token. Refuses everybody else.
+    ///
+    /// - Parameter isLocal: see ``AdminRequest/isLocal``.
     @discardableResult
     func require(
-        _ right: AdminRequest.Right, _ request: Request, _ context: GatewayContext
+        _ right: AdminRequest.Right, _ request: Request, _ context: GatewayContext,
+        isLocal: Bool = false
     ) async throws -> Identity? {
+        if !isLocal, Self.bearerToken(request) != nil { try await host.confirmKey() }
         do {
             guard right == .account, let token = Self.bearerToken(request),
                 !host.isOperator(token: token)

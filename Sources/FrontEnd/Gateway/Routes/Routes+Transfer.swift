@@ -135,7 +135,7 @@ extension Routes {
         guard let user: UserID = try identifier(request, "user") else {
             throw ServiceError(.invalidArgument, "user: the id of the author")
         }
-        let author = Identity(user: user, device: DeviceID(high: 0, low: 0), expiresAtMs: .max)
+        let author = Identity(user: user, device: Identity.noDevice, expiresAtMs: .max)
         return try await upload(request, by: author)
     }
 

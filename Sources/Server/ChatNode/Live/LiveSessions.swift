@@ -64,8 +64,13 @@ final class LiveSessions: PresencePort {
     /// often.
     func typing(_ id: ConversationID, by identity: Identity) {
         guard quotas.admitsTyping(identity.user) else { return }
-        showTyping(id, identity.user)
-        store.cluster.tellAll(NodeFrame.typing(id, identity.user).encoded)
+        let show: Answer<Void> = { [self] result in
+            guard case .success = result else { return }
+            showTyping(id, identity.user)
+            store.cluster.tellAll(NodeFrame.typing(id, identity.user).encoded)
+        }
+        if shards.isKnownSignedIn(identity) { return show(.success(())) }
+        shards.read(.slots([]), by: identity, show) { _ in }
     }
 
     /// Tells sockets of this node that a user types, here or on another node. For a remote shard,
@@ -107,11 +112,8 @@ final class LiveSessions: PresencePort {
             return shards.refuse(answer, refusal)
         }
         let isQueued = shards.live.run { [self] in
-            shards.read(.all, for: .user(identity.user), answer) { queries in
-                guard try queries.device(identity.user, identity.device) != nil else {
-                    throw ServiceError(.unauthenticated, "this device was signed out")
-                }
-                return try queries.changes(for: identity.user, since: position, after: last)
+            shards.read(.all, by: identity, answer) {
+                try $0.changes(for: identity.user, since: position, after: last)
             }
         }
         if !isQueued { shards.refuse(answer, .overloaded) }

@@ -11,16 +11,18 @@ struct PeerFrames: Sendable {
     private let formation: Formation
     private let live: LiveSessions
     private let work: WorkReports
+    private let rollCall: RollCall
     private let notice: @Sendable (String) -> Void
 
     init(
         cluster: ClusterLinks, formation: Formation, live: LiveSessions, work: WorkReports,
-        notice: @escaping @Sendable (String) -> Void
+        rollCall: RollCall, notice: @escaping @Sendable (String) -> Void
     ) {
         self.cluster = cluster
         self.formation = formation
         self.live = live
         self.work = work
+        self.rollCall = rollCall
         self.notice = notice
     }
 
@@ -32,11 +34,14 @@ struct PeerFrames: Sendable {
             case NoteFromSource.frameKind:
                 return live.take(try SourceFrame<NoteFromSource>(unpacking: frame), from: node)
             case NodeWork.frameKind: return work.take(try NodeWork(unpacking: frame), from: node)
+            case RollCall.frameKind: return try rollCall.take(frame, from: node)
             default: break
             }
             let decoded = try NodeFrame.decode(frame)
             switch decoded {
             case .formationAsk:
+                var formation = formation
+                if !cluster.shares(.safe, with: node) { formation.level = nil }
                 _ = cluster.send(NodeFrame.formation(formation).encoded(), to: node)
             case .formation: break
             case .presence, .leasesAsk, .leases, .subscribe, .views: live.take(decoded, from: node)

@@ -6,8 +6,9 @@ import Session
 
 /// Hands each question and notice of a socket to the feature that answers it.
 final class SocketCalls: SocketPort {
-    let facts: NodeFacts
+    var facts: NodeFacts { rules.facts }
     let links: any MediaLinks
+    private let rules: RulesInForce
     private let signIns: SignIns
     private let changes: Changes
     private let conversations: Conversations
@@ -16,7 +17,7 @@ final class SocketCalls: SocketPort {
     private let work: WorkShares
 
     init(
-        facts: NodeFacts, links: any MediaLinks, signIns: SignIns, changes: Changes,
+        rules: RulesInForce, links: any MediaLinks, signIns: SignIns, changes: Changes,
         conversations: Conversations, searches: Searches, live: LiveSessions, work: WorkShares
     ) {
         self.signIns = signIns
@@ -25,7 +26,7 @@ final class SocketCalls: SocketPort {
         self.searches = searches
         self.live = live
         self.work = work
-        self.facts = facts
+        self.rules = rules
         self.links = links
     }
 

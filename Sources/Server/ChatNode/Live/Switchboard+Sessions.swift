@@ -14,7 +14,7 @@ import Synchronization
 /// Live sessions: who is attached, who watches whom, who is here.
 extension Switchboard {
     func attach(_ endpoint: SessionEndpoint, _ identity: Identity) {
-        guard identity.key >= keyNumber else {
+        guard identity.key >= generation else {
             let event = SharedEvent(.closed(.deviceRevoked))
             return endpoint.loop.deliver([Delivery(event: event, slots: [endpoint.slot])])
         }

@@ -23,7 +23,6 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
     let lookUps: LiveLookUps
     private let store: ShardStore
     private let rows: Shards
-    private let signingKey: CurrentKey
     let tree: Tree
     let clock: any Clock
     private let meters: NodeMeters
@@ -33,7 +32,7 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
     let smallGroupMembers: Int
     /// How far events are published.
     private var position = FeedPosition.start
-    let leases: AccountLeases
+    var leases: AccountLeases { rows.leases }
     /// Counts changes of relations and departures, for those who read rights on another lane.
     let relationChanges = Atomic<Int>(0)
     var hub = Hub()
@@ -43,18 +42,16 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
     let presenceBarrier: PresenceBarrier
     let flow: EventFlow
     private(set) lazy var reviews = WatchReviews(self)
-    /// Sockets that signed in with a key below this number are closed.
-    private(set) var keyNumber: UInt64 = 0
+    /// Sockets that signed in under an earlier ``ClusterKey/generation`` are closed.
+    private(set) var generation: UInt64 = 0
 
     init(
-        store: ShardStore, rows: Shards, innerTimes: InnerTimes, leases: AccountLeases,
-        signingKey: CurrentKey, workers: Workers, lookUps: LiveLookUps, limits: Limits,
+        store: ShardStore, rows: Shards, innerTimes: InnerTimes, workers: Workers,
+        lookUps: LiveLookUps, limits: Limits,
         meters: NodeMeters, shares: WorkShares
     ) {
         self.store = store
         self.rows = rows
-        self.leases = leases
-        self.signingKey = signingKey
         self.workers = workers
         self.lookUps = lookUps
         self.meters = meters
@@ -102,6 +99,7 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
         flow.noteReplaced(upTo: newest)
         // No event has told of sign-outs.
         dismissSignedOut(hub.onlineUsers().filter { map.shard(of: $0.slot) == newest.shard })
+        leases.noteSnapshot(isRead: true)
     }
 
     /// See ``StateMachine/didVacate(_:hadRows:)``.
@@ -156,12 +154,12 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
         if case .success(let key?) = rows.attempt({ try $0.clusterKey() }) { adopt(key) }
     }
 
-    /// Signs with a newer key from now on, which ends all tokens, tickets and sockets. Any thread
-    /// may call.
+    /// Signs with a newer key from now on, and ends all sockets if it signs everybody out. Any
+    /// thread may call.
     func adopt(_ key: ClusterKey) {
-        guard signingKey.adopt(key) else { return }
+        guard rows.key.adopt(key) else { return }
         rows.live.runCompletion { [self] in
-            keyNumber = max(keyNumber, key.number)
+            generation = max(generation, key.generation)
             // Whoever has a socket may have come in by a stolen key.
             hub.publish(SharedEvent(.closed(.deviceRevoked)), to: hub.onlineUsers())
         }

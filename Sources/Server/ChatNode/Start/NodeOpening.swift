@@ -30,7 +30,7 @@ struct NodeOpening {
         keepPrivate()
         hooks.progress("reads its tables and its log")
         do {
-            try requireBudget()
+            if let objection = configuration.budgetObjection { throw StartFailure(objection) }
             return try openOrRebuild()
         } catch {
             throw explain(error)
@@ -45,16 +45,6 @@ struct NodeOpening {
             hooks.incident(
                 "other users of this machine may be able to read \(directory.path): \(error). "
                     + "Give its files to the user who runs the server")
-        }
-    }
-
-    private func requireBudget() throws {
-        let policy = configuration.diskPolicy
-        if let budget = configuration.diskBudget, budget < policy.budgetMin {
-            throw StartFailure(
-                "a disk budget of \(budget >> 20) MB is too small: the minimum grows with memory, "
-                    + "and with this much it is \(policy.budgetMin >> 20) MB. Raise diskBudget or "
-                    + "lower memory")
         }
     }
 
@@ -181,6 +171,9 @@ struct NodeOpening {
         }
         guard let blobs else { preconditionFailure("a store opens only after it was accepted") }
         store.reached(level, isInTables: true)
+        if let first = check.formation.level {
+            store.cluster.reached(min(first, configuration.newestLevel))
+        }
         return (store, blobs, check.formation)
     }
 
@@ -259,9 +252,14 @@ struct NodeOpening {
                 .filter { !named.contains($0) && (!hasPeers || founders.contains($0)) }
             guard others.isEmpty else {
                 let nodes = Set(others).sorted().map { "\($0)" }.joined(separator: ", ")
+                let hasJoined = try seams.fileSystem.exists(directory.path + "/keys/node.pem")
                 throw StartFailure(
-                    "\(directory.path) belongs to a cluster with the nodes \(nodes): name them in "
-                        + "the configuration file")
+                    "\(directory.path) belongs to a cluster with the nodes \(nodes)"
+                        + (hasJoined
+                            ? ", but has lost its file \(Roster.file): move the directory away, "
+                                + "and join again with 'magpie admin invite-node --replace "
+                                + "\(directory.superblock.number)' on one of them"
+                            : ": name them in the configuration file"))
             }
         }
     }

@@ -63,18 +63,36 @@ package struct Admissions: Sendable {
         }
     }
 
-    /// Throws what ``admit(_:by:answer:)`` would answer now, and changes nothing.
-    package func check(_ node: ClusterMap.Node, by invitation: UInt32) throws {
-        _ = try maps.preview { try add(node, by: invitation, to: &$0) }
+    /// Makes all invitations worthless.
+    package func revokeAll(answer: @escaping Answer<Void>) {
+        maps.propose(answer) { $0.invitations = [] }
+    }
+
+    /// Lists a new key of this node. Its invitations end, since their codes name the former one.
+    package func list(fingerprint: [UInt8], answer: @escaping Answer<Void>) {
+        maps.propose(answer) { map in
+            map.nodes[try map.place(of: own)].fingerprint = fingerprint
+            map.invitations.removeAll { $0.issuer == own }
+        }
+    }
+
+    /// Throws what ``admit(_:labels:by:answer:)`` would answer now, and changes nothing.
+    package func check(_ node: ClusterMap.Node, labels: SiteChange, by invitation: UInt32) throws {
+        _ = try maps.preview { try add(node, labels, by: invitation, to: &$0) }
     }
 
     /// Uses the invitation up and lists the node, in one step. The node's number is chosen here.
     /// The answer is the roster for the new node. A node that asks again gets the same number.
     package func admit(
-        _ node: ClusterMap.Node, by invitation: UInt32, answer: @escaping Answer<Roster>
+        _ node: ClusterMap.Node, labels: SiteChange, by invitation: UInt32,
+        answer: @escaping Answer<Roster>
     ) {
+        let map = maps.store.cluster.map
+        let isReplacing =
+            map.invitations.contains { $0.id == invitation && $0.replaces != nil }
+            && !map.nodes.contains { $0.fingerprint == node.fingerprint }
         maps.commit(
-            { try add(node, by: invitation, to: &$0) },
+            { try add(node, labels, by: invitation, to: &$0) }, isParting: isReplacing,
             answer: { result in
                 answer(result.flatMap { roster(for: node.fingerprint, under: $0) })
             })
@@ -90,7 +108,9 @@ package struct Admissions: Sendable {
         return .success(roster)
     }
 
-    private func add(_ wish: ClusterMap.Node, by id: UInt32, to map: inout ClusterMap) throws {
+    private func add(
+        _ wish: ClusterMap.Node, _ labels: SiteChange, by id: UInt32, to map: inout ClusterMap
+    ) throws {
         guard let index = map.invitations.firstIndex(where: { $0.id == id }) else {
             throw ServiceError.unknownInvitation
         }
@@ -102,7 +122,9 @@ package struct Admissions: Sendable {
             // A join that was killed may come back with a new invitation.
             if known == nil { try requireRoom(for: invitation, in: map) }
         }
-        let place = try known ?? invitation.replaces.map(map.place) ?? append(wish, to: &map)
+        let replaced = try invitation.replaces.map(map.place)
+        let place = known ?? replaced ?? append(wish, labels, to: &map)
+        if place == replaced { map.nodes[place].label(labels) }
         if let other = map.nodes.first(where: {
             $0.peerAddress == wish.peerAddress && $0.number != map.nodes[place].number
         }) {
@@ -118,12 +140,15 @@ package struct Admissions: Sendable {
     }
 
     /// A node waits for its vote as a standby, unless files are spread: it would copy all of them.
-    private func append(_ wish: ClusterMap.Node, to map: inout ClusterMap) -> Int {
+    private func append(_ wish: ClusterMap.Node, _ labels: SiteChange, to map: inout ClusterMap)
+        -> Int
+    {
         let numbers = map.nodes.map(\.number)
         let last = numbers.last ?? 0
         var node = wish
         node.number = last < .max ? last + 1 : (1...last).first { !numbers.contains($0) } ?? last
-        node.isJoining = !wish.site.isStandby
+        node.site = labels.applied(to: Site())
+        node.isJoining = !node.site.isStandby
         if map.layout?.policy.spreadsFiles != true { node.site.isStandby = true }
         map.nodes.append(node)
         return map.nodes.count - 1

@@ -41,6 +41,8 @@ package struct NodeReport: Equatable, Sendable {
     package var reachedAddress: String?
     /// See ``ClusterMap/Node/isJoining``.
     package var isJoining: Bool = false
+    /// It has joined with a key of its own, and has no certificate.
+    package var hasOwnKey: Bool = false
 
     /// How it is, in a word or two.
     package var state: String {

@@ -161,7 +161,8 @@ package final class NodeReports: Sendable {
                 isVoter: voters.contains(node.number), health: health[node.number],
                 isReachedByOthers: health.alive.contains(node.number) && !isSelf
                     && peer?.isConnected != true,
-                reachedAddress: cluster.address(of: node.number), isJoining: node.isJoining)
+                reachedAddress: cluster.address(of: node.number), isJoining: node.isJoining,
+                hasOwnKey: !node.fingerprint.isEmpty)
         }
     }
 

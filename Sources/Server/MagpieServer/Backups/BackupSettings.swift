@@ -7,6 +7,11 @@ struct BackupSettings: Equatable, Sendable {
     var passphraseFile: String?
     var credentialsFile: String?
 
+    /// The name under which nodes that share a bucket compare `kept`; nil for any other place.
+    var sharedKey: String? {
+        place(for: "").flatMap { $0.isS3 ? "backupsKept for \($0.fullAddress)" : nil }
+    }
+
     /// Where the nightly backups of a data directory go; nil when there are none.
     func place(for data: String) -> BackupPlace? {
         if ["off", "false", "no"].contains(address?.lowercased()) { return nil }

@@ -49,13 +49,20 @@ final class NightlyBackup: Sendable {
     /// A failure counts until the place has a newer backup, whoever makes it.
     private let failure = Mutex<(sentence: String, newest: BackupName?)?>(nil)
     private let isWanted = Atomic(false)
+    private let keptCount: @Sendable () -> Int
     private let keeper: @Sendable () -> (node: UInt16, isDone: Bool)?
 
     init(
         _ source: BackupSource, of node: NodeConfiguration, meters: NodeMeters,
         _ settings: BackupSettings, _ seams: NodeSeams, _ logger: Logger,
-        keeper: @escaping @Sendable () -> (node: UInt16, isDone: Bool)?
+        keeper: @escaping @Sendable () -> (node: UInt16, isDone: Bool)?,
+        others: @escaping @Sendable () -> [NodeSettings] = { [] }
     ) {
+        // A node with a smaller number would delete what another node is set to keep.
+        keptCount = {
+            others().compactMap { node in settings.sharedKey.flatMap { node.values[$0]?.first } }
+                .compactMap { Int($0) }.reduce(settings.kept, max)
+        }
         let place = settings.place(for: node.directory)
         let isAtHome = place?.liesIn(node.directory) == true
         meters.backupDuty.withLock { $0 = isAtHome ? .pending : .declined }
@@ -160,7 +167,7 @@ final class NightlyBackup: Sendable {
             defer { repository.close() }
             if try !adoptsBackup(in: repository, place, since: dayMs) {
                 var job = BackupJob(
-                    to: place, terms: source.terms, keeping: .days(settings.kept),
+                    to: place, terms: source.terms, keeping: .days(keptCount()),
                     megabytesPerSecond: settings.rateMegabytes, ask: ask)
                 job.isTakingOver = place.liesIn(directory)
                 log(try job.run(in: repository))

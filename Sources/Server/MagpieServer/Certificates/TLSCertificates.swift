@@ -26,11 +26,7 @@ final class TLSCertificates: Sendable {
         self.logger = logger
         guard let certificate = configuration.tlsCertificate, let key = configuration.tlsKey else {
             files = nil
-            do {
-                _ = try DomainNames.checked(configuration.domains)
-            } catch {
-                throw ConfigurationError("domains: \(error)")
-            }
+            try Self.check(configuration)
             return
         }
         files = try WatchedCertificate(
@@ -39,19 +35,43 @@ final class TLSCertificates: Sendable {
             show: { [shown] in try shown.replace(chain: $0, key: $1) })
     }
 
+    /// Throws what the initializer would, and starts nothing.
+    static func check(_ configuration: ServerConfiguration) throws(ConfigurationError) {
+        if let certificate = configuration.tlsCertificate, let key = configuration.tlsKey {
+            _ = try WatchedCertificate.names(certificateFile: certificate, keyFile: key)
+        } else if configuration.speaksTLS {
+            do {
+                _ = try DomainNames.checked(configuration.domains)
+            } catch {
+                throw ConfigurationError("domains: \(error)")
+            }
+        }
+    }
+
     /// Reads the operator's files again.
     func reload() { files?.reload() }
 
+    /// Shows the certificate that the server has got earlier, if any.
+    func showKept(accountSeed: [UInt8], on group: any EventLoopGroup) async {
+        await makeKeeper(accountSeed, generation: 0, group)?.showKept()
+    }
+
     /// Gets certificates for the configured names and renews them, until the task is cancelled.
-    func keep(accountSeed: [UInt8], on group: any EventLoopGroup) async {
-        guard files == nil else { return }
+    func keep(accountSeed: [UInt8], generation: UInt64 = 0, on group: any EventLoopGroup) async {
+        await makeKeeper(accountSeed, generation: generation, group)?.run()
+    }
+
+    private func makeKeeper(_ seed: [UInt8], generation: UInt64, _ group: any EventLoopGroup)
+        -> CertificateKeeper?
+    {
+        guard files == nil else { return nil }
+        var wish = CertificateKeeper.Configuration(
+            domains: configuration.domains, directory: configuration.acmeDirectory,
+            email: configuration.acmeEmail, authorityFile: configuration.acmeAuthority,
+            folder: Self.folder(in: configuration.data), accountSeed: seed)
+        wish.generation = generation
         let keeper = CertificateKeeper(
-            CertificateKeeper.Configuration(
-                domains: configuration.domains, directory: configuration.acmeDirectory,
-                email: configuration.acmeEmail, authorityFile: configuration.acmeAuthority,
-                folder: Self.folder(in: configuration.data),
-                accountSeed: accountSeed),
-            group: group, logger: logger
+            wish, group: group, logger: logger
         ) { [shown, logger] chain, key in
             do {
                 try shown.replace(chain: chain, key: key)
@@ -60,7 +80,7 @@ final class TLSCertificates: Sendable {
             }
         }
         self.keeper.withLock { $0 = keeper }
-        await keeper.run()
+        return keeper
     }
 
     /// See ``EdgeHost/answer(toChallenge:)``.

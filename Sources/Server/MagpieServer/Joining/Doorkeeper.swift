@@ -23,15 +23,22 @@ struct Doorkeeper: Sendable {
     let configuration: ServerConfiguration
     /// Nil for a server without peers.
     let cluster: ClusterConfiguration?
-    /// Nil without TLS between nodes.
-    let identity: PeerIdentity?
+    let keeper: NodeKeyKeeper?
+    let secrets: ClusterSecrets
     let admissions: Admissions
     let reports: NodeReports
     let sharedSettings: @Sendable () -> SharedSettings
+    /// Throws what would keep the server from starting again.
+    let rehearseStart: @Sendable () throws -> ServerConfiguration
     let restart: @Sendable () -> Void
     let logger: Logger
 
     private var keys: NodeKeys { NodeKeys(in: configuration.data) }
+
+    /// Nil without TLS between nodes.
+    private var identity: PeerIdentity? {
+        keeper?.identity(of: reports.clusterNode, under: reports.clusterMap)
+    }
 
     /// This node with the addresses that it has now.
     private var own: ClusterMap.Node? {
@@ -83,10 +90,12 @@ struct Doorkeeper: Sendable {
             throw ConfigurationError(
                 "other nodes know this one's addresses: 'magpie admin replace-node' changes them")
         }
-        var named = configuration
+        let next = try await Blocking.run(rehearseStart)
+        var named = next
         named.publicURL = try given.map(Self.checked(url:)) ?? named.publicURL
         let url = try address.url(of: named, remedy: "--node-url")
-        let pem = try keys.nodeKey() ?? NodeKeys.makeNodeKey()
+        let (found, generation) = (try keys.nodeKey(), secrets.generation)
+        let pem = try found ?? NodeKeys.makeNodeKey()
         let identity = try PeerIdentity(pem: pem, authorities: [])
         let listened = try own.map { try NodeAddress(peer: $0.peerAddress).listen.port }
         if listened != address.listen.port {
@@ -100,7 +109,9 @@ struct Doorkeeper: Sendable {
         // The process may be a `magpie join`, which runs again.
         roster.invitation = cluster?.roster?.invitation ?? 0
         try await onDisk { [roster] in
+            if found == nil { try keys.store(generation: generation) }
             try keys.store(nodeKey: pem)
+            try AnnouncedURL(next, peer: address.text).remember()
             try roster.write(in: configuration.data, LinuxFileSystem())
         }
         logger.notice("the server restarts, to listen for other nodes at \(address.text)")
@@ -189,13 +200,22 @@ struct Doorkeeper: Sendable {
         var metadata: Logger.Metadata = ["audit": "\(what)", "address": "\(host)"]
         do {
             let node = try self.node(in: question, fingerprint)
-            if question.isTrial { return try await trial(of: node, by: invitation, identity) }
-            var roster = try await answer { admissions.admit(node, by: invitation.id, answer: $0) }
+            let labels = SiteChange(
+                region: question.region, zone: question.zone, isStandby: question.standby)
+            if question.isTrial {
+                try admissions.check(node, labels: labels, by: invitation.id)
+                return try await trial(of: node, identity)
+            }
+            var roster = try await answer {
+                admissions.admit(node, labels: labels, by: invitation.id, answer: $0)
+            }
             (roster.invitation, roster.authorities) = (invitation.id, identity.authorities)
             metadata["node"] = "\(roster.node)"
             metadata["fingerprint"] = "\(Hex.encode(fingerprint))"
             logger.notice("\(what)", metadata: metadata)
-            return JoinAnswer(roster: Data(roster.encoded()), settings: sharedSettings())
+            return JoinAnswer(
+                roster: Data(roster.encoded()), settings: sharedSettings(),
+                generation: secrets.generation)
         } catch let error as ServiceError {
             let verdict = error.code == .noQuorum ? "uncertain" : "refused"
             metadata[verdict] = "\(error.code.rawValue)"
@@ -207,18 +227,14 @@ struct Doorkeeper: Sendable {
     private func node(in question: JoinQuestion, _ fingerprint: [UInt8]) throws -> ClusterMap.Node {
         var node = ClusterMap.Node(
             number: 0, peerAddress: try NodeAddress(peer: question.peer).text,
-            url: try Self.checked(url: question.url),
-            site: Site(
-                region: question.region ?? "", zone: question.zone ?? "",
-                isStandby: question.standby ?? false))
+            url: try Self.checked(url: question.url))
         node.fingerprint = fingerprint
         return node
     }
 
-    private func trial(of node: ClusterMap.Node, by invitation: NodeInvitation, _ own: PeerIdentity)
+    private func trial(of node: ClusterMap.Node, _ own: PeerIdentity)
         async throws -> JoinAnswer
     {
-        try admissions.check(node, by: invitation.id)
         // Browsers refuse to go from a secure page to a node without TLS.
         if self.own?.url.hasPrefix("https:") == true, !node.url.hasPrefix("https:") {
             throw ServiceError(

@@ -24,6 +24,8 @@ struct JoinAnswer: Codable, Sendable {
     /// The file `ROSTER` for the new node.
     var roster: Data?
     var settings: SharedSettings?
+    /// The ``ClusterKey/generation``, which the new key is not older than.
+    var generation: UInt64?
 }
 
 /// `GET /admin/node-invites`: how a node takes joins. The answer to a `POST` there has only the new

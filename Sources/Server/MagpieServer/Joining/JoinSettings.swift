@@ -59,14 +59,20 @@ package struct JoinSettings {
         return try address.url(of: configuration, remedy: "--public-url")
     }
 
-    /// Takes the cluster's settings over. Returns a sentence about those that it cannot, if any.
-    package mutating func inherit(_ shared: SharedSettings) throws -> String? {
+    /// Takes the cluster's settings over. Returns what the operator should know of them.
+    package mutating func inherit(_ shared: SharedSettings) throws -> [String] {
         for setting in SharedSettings.keys.compactMap(Setting.named) {
             // The default of `registration` is not the same as choosing its value.
             guard let texts = shared.values[setting.key],
                 texts != settings.value(of: setting)?.texts || setting.key == "registration"
             else { continue }
             try set(setting, to: texts)
+        }
+        var notes: [String] = []
+        let backups = Setting.writing(\.backup.address)
+        if let off = shared.values[backups.key], settings.origin(of: backups) == .defaultValue {
+            try set(backups, to: off)
+            notes.append("backups are off, as on the inviting node")
         }
         try set(.writing(\.hasJoined), to: ["true"])
         if let secret = shared.providerSecret, settings.resolved.provider.secret == nil {
@@ -77,9 +83,11 @@ package struct JoinSettings {
         }
         let lacking = shared.leftOut.compactMap(Setting.named)
             .filter { settings.origin(of: $0) == .defaultValue }.map(\.key)
-        if lacking.isEmpty { return nil }
-        return "the inviting node also sets \(lacking.joined(separator: ", ")). If this node needs "
-            + "that too, add it to \(path)"
+        if lacking.isEmpty { return notes }
+        return notes + [
+            "the inviting node also sets \(lacking.joined(separator: ", ")). If this node needs "
+                + "that too, add it to \(path)"
+        ]
     }
 
     /// Writes the options of the command into the text.

@@ -2,6 +2,7 @@ import Bytes
 package import ChatModel
 import Foundation
 import NodeCore
+import NodeDirectory
 import PeerLink
 import Platform
 
@@ -15,6 +16,7 @@ package struct Joiner: Sendable {
     /// What the cluster has given a machine.
     package struct Welcome: Sendable {
         let roster: Roster
+        let generation: UInt64
         /// The inviting node's settings.
         package let settings: SharedSettings
 
@@ -33,6 +35,7 @@ package struct Joiner: Sendable {
     /// Throws unless the directory is empty, or holds only what an unfinished join has left.
     package init(inviter: NodeAddress, code: JoinCode, directory: String) throws {
         (self.inviter, self.code, self.directory) = (inviter.text, code, directory)
+        try Departure(from: directory, LinuxFileSystem()).requireNone()
         let own = ["lost+found", NodeKeys.folder, Roster.file, JoinSettings.file]
         let found = try LinuxFileSystem().listIfPresent(directory).filter { name in
             !own.contains { [$0, $0 + ".new", $0 + ".next", $0 + ".bak"].contains(name) }
@@ -83,11 +86,12 @@ package struct Joiner: Sendable {
         guard let roster = answer.roster.flatMap({ Roster(decoding: Array($0)) }),
             let settings = answer.settings
         else { throw explain(.stranger) }
-        return Welcome(roster: roster, settings: settings)
+        return Welcome(roster: roster, generation: answer.generation ?? 0, settings: settings)
     }
 
     /// Makes the directory that of a node.
     package func finish(_ welcome: Welcome) throws {
+        try NodeKeys(in: directory).store(generation: welcome.generation)
         try welcome.roster.write(in: directory, LinuxFileSystem())
     }
 

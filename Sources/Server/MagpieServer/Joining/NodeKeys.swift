@@ -7,6 +7,8 @@ package struct NodeKeys: Sendable {
     /// Its name in the data directory.
     package static let folder: String = "keys"
 
+    private static let formerMax: Int = 8
+
     private let directory: String
     private let files: LinuxFileSystem = LinuxFileSystem()
 
@@ -28,6 +30,41 @@ package struct NodeKeys: Sendable {
     }
 
     func store(nodeKey: [UInt8]) throws { try store(nodeKey, as: "node.pem") }
+
+    /// The node's key, and behind it those that it has replaced, newest first.
+    func allNodeKeys() throws -> [[UInt8]] {
+        try (["node.pem"] + formerNames()).compactMap {
+            try files.contents(of: path(of: $0), bytesMax: 1 << 16)
+        }
+    }
+
+    private func formerNames() throws -> [String] {
+        try files.listIfPresent("\(directory)/\(Self.folder)")
+            .filter { $0.hasPrefix("former-") && $0.hasSuffix(".pem") }
+            .sorted { ($0.count, $0) > ($1.count, $1) }
+    }
+
+    /// The ``ClusterKey/generation`` under which these secrets were made.
+    var generation: UInt64 {
+        SmallFile.text(path(of: "generation"), ownedBy: nil).flatMap { UInt64($0) } ?? 0
+    }
+
+    func store(generation: UInt64) throws {
+        try store(Array("\(generation)".utf8), as: "generation")
+    }
+
+    /// Makes all secrets anew. The former keys stay, since peers that are away know only those.
+    func replace(for generation: UInt64) throws {
+        if let pem = try nodeKey() {
+            let former = try formerNames()
+            let number = former.first.flatMap { Int($0.filter(\.isNumber)) } ?? 0
+            try store(pem, as: "former-\(number + 1).pem")
+            try store(nodeKey: Self.makeNodeKey())
+            for name in former.dropFirst(Self.formerMax - 1) { try files.unlink(path(of: name)) }
+        }
+        if invitationKey() != nil { try makeInvitationKey() }
+        try store(generation: generation)
+    }
 
     /// The key behind the codes of this node's invitations; nil if it has none.
     ///

@@ -27,11 +27,13 @@ struct Peering {
                 name: roster.name, node: roster.node, nodes: roster.map.nodes)
             link = try Self.link(by: roster, configuration)
         } else if configuration.hasJoined {
+            let hasData = try LinuxFileSystem().exists(configuration.data + "/log")
+            let lack = hasData ? "lost its file \(Roster.file)" : "none of its data"
             throw ConfigurationError(
-                "this node belongs to a cluster, but \(configuration.data) has none of its data. "
-                    + "If other nodes run, join again with an empty directory and the command of "
-                    + "'magpie admin invite-node --replace NUMBER'. If the cluster is gone, delete "
-                    + "the setting joined to run alone")
+                "this node belongs to a cluster, but \(configuration.data) has \(lack). If other "
+                    + "nodes run, join again with an empty directory and the command of 'magpie "
+                    + "admin invite-node --replace NUMBER'. If the cluster is gone, "
+                    + (hasData ? "restore a backup" : "delete the setting joined to run alone"))
         } else {
             return nil
         }
@@ -43,6 +45,11 @@ struct Peering {
         }
         (cluster.roster, link.seed) = (roster, seed)
         (self.cluster, self.link) = (cluster, link)
+    }
+
+    /// Throws what a start would say of the setting `movedNodes`.
+    static func checkMovedNodes(_ configuration: ServerConfiguration) throws {
+        _ = try moved(1, configuration)
     }
 
     private static func moved(_ node: UInt16, _ configuration: ServerConfiguration) throws

@@ -13,6 +13,12 @@ final class Restart: Sendable {
     /// Whether the server stops in order to begin anew.
     var isDue: Bool { isWanted.load(ordering: .relaxed) }
 
+    /// Throws if the program is no longer there to be run.
+    func requireProgram() throws(ConfigurationError) {
+        guard let program, access(program, X_OK) != 0 else { return }
+        throw ConfigurationError("the program \(program) is gone: put it back")
+    }
+
     /// Makes the restart due, and then calls `stop`. A signal that stops the server takes it back.
     func request(stop: @escaping @Sendable () async -> Void) {
         guard !isWanted.exchange(true, ordering: .relaxed) else { return }

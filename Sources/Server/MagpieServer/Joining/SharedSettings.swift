@@ -33,6 +33,11 @@ package struct SharedSettings: Codable, Equatable, Sendable {
                 leftOut.append(setting.key)
             }
         }
+        // This names no place, and whoever has chosen it does not expect backups on the new node.
+        if settings.resolved.backup.place(for: "") == nil {
+            values["backups"] = ["off"]
+            leftOut.removeAll { $0 == "backups" }
+        }
         // In the new node's file, this default would count as the choice to let everybody in.
         if settings.resolved.isOpenOnlyLocally { values["registration"] = nil }
         let provider = settings.resolved.provider

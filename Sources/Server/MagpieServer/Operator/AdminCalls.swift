@@ -19,7 +19,7 @@ struct AdminCalls: Sendable {
     let placements: Placements
     let splits: Splits
     let doorkeeper: Doorkeeper?
-    let secrets: ClusterSecrets
+    let keys: KeyChanger
     let retention: RetentionCalls
     let store: ShardStore
     let media: MediaKeeper
@@ -71,8 +71,7 @@ struct AdminCalls: Sendable {
             try await answer { membership.removeNode(number, answer: $0) }
         case .addUser(let name, let displayName):
             return .json(try await addUser(name, displayName))
-        case .newKey:
-            try await answer { secrets.changeKey(answer: $0) }
+        case .newKey: return .json(try await keys.change())
         case .searchFiles(let text): return .json(try await searchFiles(for: text))
         case .retention(let request): return try await administer(request)
         case .startBackup:
@@ -125,7 +124,7 @@ struct AdminCalls: Sendable {
             (try? await answer { registrations.state(from: nil, answer: $0) })
             ?? RegistrationState()
         overview.registration = state.mode(setting: overview.registration)
-        overview.isOpenOnlyLocally = status.gateway.policy.isOpenOnlyLocally
+        overview.isOpenOnlyLocally = status.rules.strictest.isOpenOnlyLocally
         return ServerSummary(overview)
     }
 

@@ -3,6 +3,7 @@ import Logging
 import NodeCore
 import Platform
 import Secrets
+import Synchronization
 
 /// The token that proves that the operator asks. All nodes of a cluster have the same, and it
 /// changes with the cluster's key.
@@ -15,16 +16,20 @@ struct OperatorToken: Sendable {
 
     /// Keeps the token in a file that only the operator can read, also after it has changed.
     func keep(in directory: String, _ logger: Logger) {
+        // Otherwise the start could overwrite a newer token with the one that it has read.
+        let writing = Mutex(())
         let update: @Sendable () -> Void = { [weak secrets] in
             do {
-                try secrets.map(OperatorToken.init)?.write(in: directory)
+                try writing.withLock { _ in
+                    try secrets.map(OperatorToken.init)?.write(in: directory)
+                }
             } catch {
                 // The disk may be full, and clients can read all the same.
                 logger.error("the operator's token could not be written: \(error)")
             }
         }
-        update()
         secrets.whenChanged(update)
+        update()
     }
 
     private func write(in directory: String) throws {

@@ -6,7 +6,8 @@ import Outbound
 import Platform
 
 /// Asks the provider whether accounts are still open, by using their refresh tokens, and signs out
-/// those that are not. Each node checks the accounts of the shards that it leads.
+/// those that are not. Each node checks the accounts of the shards that it leads, and those of all
+/// shards while another node lacks its provider.
 struct GrantChecker: Sendable {
     /// What the provider says about an account whose refresh token it has taken.
     private enum Finding {
@@ -38,6 +39,7 @@ struct GrantChecker: Sendable {
     let client: ProviderClient?
     let checkMs: Milliseconds
     let accounts: ProviderAccounts
+    let peers: @Sendable () -> ProviderPeers
     let clock: any Clock
     let group: any EventLoopGroup
     let trouble: ProviderTrouble
@@ -46,7 +48,14 @@ struct GrantChecker: Sendable {
     /// Until the task is cancelled; checks that have begun are finished.
     func run() async {
         while !Task.isCancelled {
-            let due = (try? await group.call { accounts.dueGrants(answer: $0) }) ?? []
+            let (peers, mark) = (peers(), client?.mark)
+            let found = try? await group.call {
+                accounts.dueGrants(everywhere: mark.map(peers.lack) ?? false, answer: $0)
+            }
+            let due = (found ?? []).filter {
+                let token = Standing(stored: $0.grant.token).token
+                return mark.map { token.hasPrefix($0) } == true || !peers.mayUse(token)
+            }
             if await check(due) { continue }
             try? await group.pause(.milliseconds(Int64(min(checkMs / 4, 15_000))))
         }
@@ -162,7 +171,8 @@ struct GrantChecker: Sendable {
             "refresh_token": String(standing.token.trimmingPrefix(client.mark)),
         ])
         if let new = tokens.refresh, !new.isEmpty { standing.token = client.mark + new }
-        let (claims, required) = (try await client.claims(in: tokens), client.settings.required)
+        let claims = try await client.claims(in: tokens)
+        let required = peers().required(beside: client.settings.required, at: client.mark)
         // A refresh alone proves too little: Authelia looks the person up only for userinfo.
         var more = Claims()
         do {

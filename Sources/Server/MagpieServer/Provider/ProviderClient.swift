@@ -34,8 +34,7 @@ actor ProviderClient {
         self.settings = settings
         self.http = http
         self.clock = clock
-        let hash = SHA256.hash(Array("\(settings.issuer) \(settings.clientID)".utf8))
-        mark = Base64URL.encode(Array(hash.prefix(6)))
+        mark = settings.mark
     }
 
     /// All callers share one request. Its answer holds for an hour, its failure for two seconds.

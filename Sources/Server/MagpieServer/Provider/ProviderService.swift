@@ -1,4 +1,5 @@
 import AsyncHTTPClient
+import ClusterControl
 import Foundation
 import Logging
 import NIOCore
@@ -13,7 +14,6 @@ final class ProviderService: Sendable {
     let trouble: ProviderTrouble
     private let settings: ProviderSettings
     private let connections: HTTPClient.Configuration
-    private let limits: RedemptionLimits?
     private let seams: NodeSeams
     private let group: any EventLoopGroup
     private let logger: Logger
@@ -46,8 +46,6 @@ final class ProviderService: Sendable {
         self.seams = seams
         self.group = group
         self.logger = logger
-        limits =
-            configuration.isRateLimited ? RedemptionLimits(factor: configuration.rateFactor) : nil
         trouble = ProviderTrouble(logger: logger, clock: seams.clock)
     }
 
@@ -55,17 +53,21 @@ final class ProviderService: Sendable {
     var flow: SignInFlow? { started.withLock { $0 } }
 
     /// Cancel the task and await it before the node closes.
-    func start(for accounts: ProviderAccounts, secrets: ClusterSecrets) -> Task<Void, Never> {
+    func start(for accounts: ProviderAccounts, secrets: ClusterSecrets, nodes: SettingsExchange)
+        -> Task<Void, Never>
+    {
         let http = settings.issuer.isEmpty ? nil : OutboundClient(connections, group: group)
         let client = http.map { ProviderClient(settings, http: $0, clock: seams.clock) }
         let flow = client.map {
             SignInFlow(
                 client: $0, accounts: accounts, secrets: secrets, seams: seams, group: group,
-                limits: limits, trouble: trouble)
+                limits: RedemptionLimits(factor: nodes.rules.rateFactor), trouble: trouble)
         }
         started.withLock { $0 = flow }
         let checker = GrantChecker(
-            client: client, checkMs: settings.checkMs, accounts: accounts, clock: seams.clock,
+            client: client, checkMs: settings.checkMs, accounts: accounts,
+            peers: { ProviderPeers(nodes.rules.others, isComplete: nodes.isComplete) },
+            clock: seams.clock,
             group: group, trouble: trouble, logger: logger)
         return Task {
             await checker.run()

@@ -1,4 +1,5 @@
 import ChatModel
+import Secrets
 
 /// The settings that begin with `oidc`; ``Setting/all`` says what each means.
 struct ProviderSettings: Equatable, Sendable {
@@ -28,6 +29,11 @@ struct ProviderSettings: Equatable, Sendable {
     var checkSeconds = 0
 
     var checkMs: Milliseconds { Milliseconds(checkSeconds) * 1_000 }
+
+    /// Stands before each refresh token, so that none is sent to another provider.
+    var mark: String {
+        Base64URL.encode(Array(SHA256.hash(Array("\(issuer) \(clientID)".utf8)).prefix(6)))
+    }
 
     /// The scopes to ask for. Those of the operator go out as they are, since a provider need not
     /// list all that it supports.

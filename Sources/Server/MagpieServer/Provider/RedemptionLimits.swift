@@ -7,9 +7,9 @@ struct RedemptionLimits: Sendable {
     private let networks: RateLimiter<String>
     private let all: RateLimiter<String>
 
-    init(factor: Int) {
-        networks = RateLimiter(burst: 60 * factor, windowMs: 60_000, keysMax: 65_536)
-        all = RateLimiter(burst: 200 * factor, windowMs: 10_000, keysMax: 1)
+    init(factor: RateFactor) {
+        networks = RateLimiter(burst: 60, windowMs: 60_000, keysMax: 65_536, factor: factor)
+        all = RateLimiter(burst: 200, windowMs: 10_000, keysMax: 1, factor: factor)
     }
 
     /// Counts a try. An empty network is a proxy's, which stands for many people.

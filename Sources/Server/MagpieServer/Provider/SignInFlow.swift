@@ -28,7 +28,7 @@ struct SignInFlow: SignInProvider {
     let secrets: ClusterSecrets
     let seams: NodeSeams
     let group: any EventLoopGroup
-    let limits: RedemptionLimits?
+    let limits: RedemptionLimits
     let trouble: ProviderTrouble
 
     var name: String { settings.name }
@@ -85,14 +85,14 @@ struct SignInFlow: SignInProvider {
             state.challenge == Base64URL.encode(SHA256.hash(Array(body.verifier.utf8))),
             let code = Base64URL.decode(parts[1]), code.count <= Self.codeBytesMax
         else { throw Self.foreign }
-        try limits?.take(network, nowMs: nowMs)
+        try limits.take(network, nowMs: nowMs)
         do {
             let tokens = try await client.tokens(for: [
                 "grant_type": "authorization_code", "code": String(decoding: code, as: UTF8.self),
                 "redirect_uri": state.callback, "code_verifier": body.verifier,
             ])
             let person = try await person(of: tokens, state, device: body.device ?? "")
-            limits?.forgive(network)
+            limits.forgive(network)
             // The code is spent, so the page could not try again.
             let mark = client.mark
             let (session, hasToken) = try await group.call(tries: 4) {

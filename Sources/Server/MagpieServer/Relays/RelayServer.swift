@@ -70,7 +70,7 @@ package struct RelayServer: Sendable {
             started: configuration,
             reread: { () throws(ConfigurationError) in
                 uplink.token = try RelayTokens.readOne(options.tokenFile)
-                return configuration
+                return (nil, configuration)
             }, gateway: gateway, certificate: certificate, manager: manager, logger: logger)
         // Relays with one token share an account, and so answer each other's challenges.
         let seed = HMAC.sha256(key: Array(uplink.token.utf8), Array("certificates".utf8))

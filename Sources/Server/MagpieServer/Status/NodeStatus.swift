@@ -14,7 +14,7 @@ package struct NodeList: Codable, Sendable {
 package struct NodeStatus: Codable, Sendable {
     private enum CodingKeys: String, CodingKey {
         case node, url, peer, connected, ready, leaving, load, groupsLed, refusal, region, zone,
-            role, state, troubles, movedTo, hasAllFiles, joining
+            role, state, troubles, movedTo, hasAllFiles, joining, ownKey
         case isSelf = "self"
     }
 
@@ -53,6 +53,8 @@ package struct NodeStatus: Codable, Sendable {
     package let hasAllFiles: Bool?
     /// True for a node that has joined, and gets no vote yet.
     package let joining: Bool?
+    /// True for a node that proves itself by a key of its own, and not by a certificate.
+    package let ownKey: Bool?
 
     /// Only the operator sees the addresses between nodes, and why a channel was refused.
     init(_ report: NodeReport, forOperator: Bool) {
@@ -73,6 +75,7 @@ package struct NodeStatus: Codable, Sendable {
         troubles = report.troubles.isEmpty ? nil : report.troubles
         movedTo = forOperator && report.reachedAddress != peer ? report.reachedAddress : nil
         hasAllFiles = report.media?.isFilled
+        ownKey = report.hasOwnKey ? true : nil
         joining = report.isJoining ? true : nil
     }
 }

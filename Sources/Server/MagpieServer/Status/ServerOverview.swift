@@ -33,6 +33,8 @@ struct ServerOverview {
     var outsideURL: String?
     var load = LoadReport()
     var downShards: [ShardReport] = []
+    /// The settings in which nodes differ.
+    var disagreements: [String] = []
     /// See ``ServerConfiguration/isOpenOnlyLocally``.
     var isOpenOnlyLocally = false
 
@@ -52,7 +54,8 @@ struct ServerOverview {
         let cluster: [String] = downShards.map(\.outage) + nodes.flatMap(warnings)
         let urgent = [diskWarning, corruptionWarning, lostFilesWarning] + cluster
         let rest = [certificateWarning, providerWarning, registrationWarning, backupWarning]
-        let others = (rest + [backupPlaceWarning]).compactMap(\.self) + placeWarnings
+        let others =
+            (rest + [backupPlaceWarning]).compactMap(\.self) + placeWarnings + disagreements
         let first: [String] = disk.folderWarnings + urgent.compactMap(\.self)
         let questions = copies.filter(\.isAsking).map { $0.text(node: node) }
         return first + LoadAdvice(report: load, nodes: nodes).warnings + others + questions

@@ -40,8 +40,17 @@ package struct ServerStatus: Codable, Sendable {
     package let shards: [ShardStatus]?
     /// A sentence for each shard that is down, if any is.
     package let outages: [String]?
+    /// A sentence for each setting in which nodes differ, if any does.
+    package let disagreements: [String]?
+    /// The level of the rules that all nodes know.
+    package let level: UInt8?
 
-    init(_ figures: NodeFigures, forOperator: Bool) {
+    init(
+        _ figures: NodeFigures, forOperator: Bool, disagreements: [String] = [],
+        level: UInt8? = nil
+    ) {
+        self.disagreements = forOperator && !disagreements.isEmpty ? disagreements : nil
+        self.level = level
         let storage = figures.storage
         version = Release.version
         node = figures.facts.id

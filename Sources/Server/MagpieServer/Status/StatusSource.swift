@@ -14,7 +14,7 @@ import Synchronization
 struct StatusSource: Sendable {
     let reports: NodeReports
     let meters: NodeMeters
-    let facts: NodeFacts
+    let rules: RulesInForce
     let pushes: Pushes
     let botEvents: BotEvents
     let bots: BotWiring?
@@ -33,7 +33,7 @@ struct StatusSource: Sendable {
 
     var figures: NodeFigures {
         NodeFigures(
-            facts: facts, number: reports.clusterNode, startedMs: startedMs,
+            facts: rules.facts, number: reports.clusterNode, startedMs: startedMs,
             nowMs: clock.wallMilliseconds(), isReady: isReady, groupsLed: reports.groupsLed,
             sockets: meters.sockets.load(ordering: .relaxed),
             deliveries: meters.deliveries.load(ordering: .relaxed),
@@ -53,13 +53,13 @@ struct StatusSource: Sendable {
         let found = (try? await copies?.refreshed()) ?? []
         let storage = reports.storage()
         return ServerOverview(
-            nowMs: clock.wallMilliseconds(), registration: gateway.policy.registration,
+            nowMs: clock.wallMilliseconds(), registration: rules.strictest.registration,
             nodes: reports.nodes(), disk: storage.disk, corruptTables: storage.quarantined.count,
             lastBackupMs: await ServerOverview.lastBackupMs(in: directory),
             certificate: certificate?.shown.validity, providerWarning: providerWarning(),
             nightly: nightly?.status, placeWarnings: nightly?.places.warnings ?? [],
             copies: found, node: copies?.node, outsideURL: outsideURL,
             load: reports.loadOfAllShards(),
-            downShards: reports.downShards())
+            downShards: reports.downShards(), disagreements: rules.disagreements)
     }
 }

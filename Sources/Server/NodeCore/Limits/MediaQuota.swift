@@ -46,10 +46,13 @@ package final class MediaQuota: Sendable {
     }
 
     /// Nil: there is none.
-    package let limit: UInt64?
+    package var limit: UInt64? { rules.strictest.userQuota }
+    /// The size of the largest upload.
+    package var fileBytesMax: UInt64 { rules.strictest.fileBytes }
+    private let rules: RulesInForce
     private let reserved = Mutex<[UserID: UInt64]>([:])
 
-    init(limit: UInt64?) { self.limit = limit }
+    init(rules: RulesInForce) { self.rules = rules }
 
     /// Throws unless a file fits beside what its user has.
     package func check(_ bytes: UInt64, beside taken: UInt64) throws(ServiceError) {

@@ -20,37 +20,30 @@ package final class Quotas: Sendable {
     package let uploads: UploadSeats
     package let media: MediaQuota
     package let signIns: SignInLimits
-    private let isRateLimited: Bool
+    private let factor: RateFactor
     private let clock: any Clock
 
-    package init(_ configuration: NodeConfiguration, clock: any Clock) {
-        let limits = configuration.limits
-        func limiter(_ burst: Int) -> RateLimiter<UserID> {
+    package init(_ configuration: NodeConfiguration, rules: RulesInForce, clock: any Clock) {
+        let (limits, factor) = (configuration.limits, rules.rateFactor)
+        func limiter(_ burst: Int, _ windowMs: Milliseconds, isScaled: Bool = true)
+            -> RateLimiter<UserID>
+        {
             RateLimiter(
-                burst: burst * limits.rateFactor, windowMs: limits.sendWindowMs,
-                keysMax: NodeLimits.senderBucketsMax)
+                burst: burst, windowMs: windowMs, keysMax: NodeLimits.senderBucketsMax,
+                factor: factor, isScaled: isScaled)
         }
-        messages = limiter(limits.sendsPerWindow)
-        typing = limiter(limits.typingsPerWindow)
-        reports = RateLimiter(
-            burst: limits.reportsPerHour, windowMs: 3_600_000, keysMax: NodeLimits.senderBucketsMax)
-        testPushes = RateLimiter(
-            burst: PushLimits.testsPerMinute * limits.rateFactor, windowMs: 60_000,
-            keysMax: NodeLimits.senderBucketsMax)
-        webhooks = RateLimiter(
-            burst: limits.webhookBurst * limits.rateFactor, windowMs: limits.webhookWindowMs,
-            keysMax: NodeLimits.senderBucketsMax)
-        newWebhooks = RateLimiter(
-            burst: limits.newWebhooksPerDay * limits.rateFactor, windowMs: 86_400_000,
-            keysMax: NodeLimits.senderBucketsMax)
-        botSockets = RateLimiter(
-            burst: limits.botSocketsPerMinute * limits.rateFactor, windowMs: 60_000,
-            keysMax: NodeLimits.senderBucketsMax)
-        work = WorkShares(limits, clock: clock)
+        messages = limiter(limits.sendsPerWindow, limits.sendWindowMs)
+        typing = limiter(limits.typingsPerWindow, limits.sendWindowMs)
+        reports = limiter(limits.reportsPerHour, 3_600_000, isScaled: false)
+        testPushes = limiter(PushLimits.testsPerMinute, 60_000)
+        webhooks = limiter(limits.webhookBurst, limits.webhookWindowMs)
+        newWebhooks = limiter(limits.newWebhooksPerDay, 86_400_000)
+        botSockets = limiter(limits.botSocketsPerMinute, 60_000)
+        work = WorkShares(limits, factor: factor, clock: clock)
         uploads = UploadSeats(count: configuration.openFiles.uploads)
-        media = MediaQuota(limit: configuration.media.userQuota)
-        signIns = SignInLimits(limits)
-        isRateLimited = limits.isRateLimited
+        media = MediaQuota(rules: rules)
+        signIns = SignInLimits(limits, factor: factor)
+        self.factor = factor
         self.clock = clock
     }
 
@@ -94,7 +87,7 @@ package final class Quotas: Sendable {
     }
 
     private func waitMs(_ limiter: RateLimiter<UserID>, _ user: UserID) -> Milliseconds? {
-        isRateLimited ? limiter.take(user, nowMs: clock.wallMilliseconds()) : nil
+        factor.value == nil ? nil : limiter.take(user, nowMs: clock.wallMilliseconds())
     }
 
     /// How many requests were refused since the start, by what there was too much of.

@@ -24,24 +24,23 @@ package final class WorkShares: Sendable {
     /// Telling one socket or one list.
     package static let telling = 5
 
-    private let shares: RateLimiter<Asker>?
+    private let shares: RateLimiter<Asker>
+    private let factor: RateFactor
     private let clock: any Clock
 
-    init(_ limits: Limits, clock: any Clock) {
-        self.clock = clock
-        shares =
-            limits.isRateLimited
-            ? RateLimiter(
-                burst: limits.workMs * 1_000 * limits.rateFactor, windowMs: limits.workWindowMs,
-                keysMax: NodeLimits.senderBucketsMax) : nil
+    init(_ limits: Limits, factor: RateFactor, clock: any Clock) {
+        (self.factor, self.clock) = (factor, clock)
+        shares = RateLimiter(
+            burst: limits.workMs * 1_000, windowMs: limits.workWindowMs,
+            keysMax: NodeLimits.senderBucketsMax, factor: factor)
     }
 
     /// How many requests were refused since the start.
-    var refusals: UInt64 { shares?.refusals ?? 0 }
+    var refusals: UInt64 { shares.refusals }
 
     /// Why nothing is done for an asker now, or nil; `microseconds` are taken then.
     package func refusal(of asker: Asker, taking microseconds: Int = 0) -> ServiceError? {
-        guard let shares, Self.isLimited(asker) else { return nil }
+        guard factor.value != nil, Self.isLimited(asker) else { return nil }
         return shares.take(asker, microseconds, nowMs: clock.wallMilliseconds()).map {
             ServiceError(
                 .rateLimited, "you keep this server busier than others can bear; slow down",
@@ -52,7 +51,7 @@ package final class WorkShares: Sendable {
     /// Takes what an asker's work came to; when nothing is left, how long until something is.
     @discardableResult
     package func charge(_ asker: Asker, _ microseconds: Int) -> Milliseconds? {
-        guard let shares, Self.isLimited(asker) else { return nil }
+        guard factor.value != nil, Self.isLimited(asker) else { return nil }
         return shares.charge(asker, microseconds, nowMs: clock.wallMilliseconds())
     }
 

@@ -33,7 +33,7 @@ extension ShardLevel {
     /// The rows note when a device was last used.
     package var notesDeviceUse: Bool { self >= .discreet }
     /// The cluster's signing key can be replaced.
-    var hasKeyChanges: Bool { self >= .discreet }
+    package var hasKeyChanges: Bool { self >= .discreet }
     /// Imported messages expire wherever they lie.
     package var expiresImports: Bool { self >= .careful }
     /// A stricter retention policy can wait, by the inner time of the meta shard.
@@ -68,6 +68,10 @@ extension ShardLevel {
     /// The rows note who has seen a bot's token or another's invitation.
     package var tracesSecrets: Bool { self >= .safe }
 
+    /// A device's token has a secret, of which the rows keep the hash.
+    package var keepsDeviceSecrets: Bool { self >= .safe }
+    /// The meta shard keeps the settings of each node.
+    package var sharesSettings: Bool { self >= .safe }
     /// An empty batch takes a shard's time back to the leader's clock.
     var correctsTimeAhead: Bool { self >= .discreet }
 }

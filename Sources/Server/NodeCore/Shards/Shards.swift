@@ -26,6 +26,12 @@ package final class Shards: Sendable {
     package let reads: Read.Registry
     /// Where answers to commands come, and where live sessions have their state.
     package let live: LiveLane
+    /// What the cluster signs with.
+    package let key: CurrentKey
+    /// For how long this node trusts its copy of the accounts.
+    package let leases: AccountLeases = AccountLeases()
+    /// Tells when no node trusts an older copy.
+    package let rollCall: RollCall
     private let store: ShardStore
     private let limits: Limits
     private let tails: TailCache
@@ -36,12 +42,14 @@ package final class Shards: Sendable {
     private let notice: @Sendable (String) -> Void
 
     package init(
-        store: ShardStore, clock: any Clock, limits: Limits, tails: TailCache,
+        store: ShardStore, clock: any Clock, key: CurrentKey, limits: Limits, tails: TailCache,
         lists: ListCache, sources: Sources, work: WorkShares, disk: DiskAdmission, lanes: NodeLanes,
         meters: NodeMeters, notice: @escaping @Sendable (String) -> Void
     ) {
         self.store = store
         self.clock = clock
+        self.key = key
+        rollCall = RollCall(store: store, timer: lanes.timer, wallMs: clock.wallMilliseconds())
         self.limits = limits
         self.tails = tails
         self.lists = lists
@@ -119,8 +127,10 @@ package final class Shards: Sendable {
     }
 
     /// Calls `next` once the rows here are as new as asked for, or with why that can't be had.
+    /// The barrier includes the meta shard whenever the lease on the key is over, or if asked to.
     package func confirm(
-        _ freshness: Freshness, _ next: @escaping @Sendable (ServiceError?) -> Void
+        _ freshness: Freshness, renewingKey: Bool = false,
+        _ next: @escaping @Sendable (ServiceError?) -> Void
     ) {
         let wanted: [Slot]?
         switch freshness {
@@ -131,7 +141,14 @@ package final class Shards: Sendable {
         // A single node is always up to date.
         if isAlone { return next(nil) }
         if let refusal = outsiderRefusal { return next(refusal) }
-        if !store.confirm(slots: wanted, done: next) { next(.overloaded) }
+        let nowMs = monotonicMs
+        let withMeta = renewingKey || !leases.holds(ShardMap.meta, nowMs: nowMs)
+        if wanted == [], !withMeta { return next(nil) }
+        let isAsked = store.confirm(slots: wanted, withMeta: withMeta) { [leases] error in
+            if withMeta, error == nil { leases.renew(ShardMap.meta, from: nowMs) }
+            next(error)
+        }
+        if !isAsked { next(.overloaded) }
     }
 
     /// The same for all shards that are not down, with the events of remote ones told, too.
@@ -179,7 +196,10 @@ package final class Shards: Sendable {
         _ scope: ReadScope, by identity: Identity, _ answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
-        read(fresh(scope, for: identity), for: .user(identity.user), answer, body)
+        read(fresh(scope, for: identity), for: .user(identity.user), answer) { [self] queries in
+            try requireSignedIn(identity, queries)
+            return try body(queries)
+        }
     }
 
     /// The same for a call that goes on.
@@ -266,8 +286,17 @@ package final class Shards: Sendable {
     // MARK: Proposing
 
     /// Proposes a command; the answer comes on the live lane once it is applied, or from another
-    /// lane when it could not be proposed.
+    /// lane when it could not be proposed. One that withdraws access is answered only when it holds
+    /// on all nodes.
     package func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
+        guard !isAlone, command.withdrawsAccess else { return submit(command, answer: answer) }
+        submit(command) { [self] result in
+            guard case .success = result else { return answer(result) }
+            afterLeases { [live] in live.runCompletion { answer(result) } }
+        }
+    }
+
+    private func submit(_ command: Command, answer: @escaping Answer<CommandResult>) {
         if let refusal = refusal(of: command) { return refuse(answer, refusal) }
         let bytes = CommandCodec.encode(command)
         let isTaken =
@@ -296,12 +325,35 @@ package final class Shards: Sendable {
         inTurn commands: [Command], orRefuse answer: @escaping Answer<Value>,
         _ next: @escaping @Sendable () -> Void
     ) {
-        guard let first = commands.first else { return next() }
         for command in commands.dropFirst() {
             if let refusal = refusal(of: command) { return refuse(answer, refusal) }
         }
-        propose(first, orRefuse: answer) { [self] _ in
-            propose(inTurn: Array(commands.dropFirst()), orRefuse: afterChange(answer), next)
+        guard !isAlone, commands.contains(where: \.withdrawsAccess) else {
+            return submit(inTurn: commands[...], orRefuse: answer, next)
+        }
+        // A device that is not found may have been signed out by a try whose answer was lost.
+        let refused: Answer<Value> = { [self] result in
+            guard case .failure(let error) = result, error.code == .notFound else {
+                return answer(result)
+            }
+            afterLeases { answer(.failure(error)) }
+        }
+        // The wait comes last, so that it opens no gap between the commands.
+        submit(inTurn: commands[...], orRefuse: refused) { [self] in
+            afterLeases { [live] in live.runCompletion(next) }
+        }
+    }
+
+    private func submit<Value>(
+        inTurn commands: ArraySlice<Command>, orRefuse answer: @escaping Answer<Value>,
+        _ next: @escaping @Sendable () -> Void
+    ) {
+        guard let first = commands.first else { return next() }
+        submit(first) { [self] result in
+            switch result {
+            case .failure(let error), .success(.refused(let error)): answer(.failure(error))
+            case .success: submit(inTurn: commands.dropFirst(), orRefuse: afterChange(answer), next)
+            }
         }
     }
 

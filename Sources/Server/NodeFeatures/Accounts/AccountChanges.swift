@@ -41,19 +41,16 @@ package final class AccountChanges: Sendable {
     /// are left to ``dismiss(_:by:wasOperator:answer:)``.
     func change(_ user: UserID, _ change: AccountChange, answer: @escaping Answer<Void>) {
         var commands = [Command.people(.account(user, change))]
-        let isClosing = change.dismissal.map { $0 != .demote } ?? false
         let signsOut: Bool =
             switch change {
             case .setPassword, .signOut: true
-            default: isClosing
+            default: change.dismissal ?? .demote != .demote
             }
         if signsOut { commands = shards.signingOut(user, by: commands) }
         shards.propose(inTurn: commands, orRefuse: answer) { [self] in
             switch change {
-            case _ where isClosing: shards.afterLeases { answer(.success(())) }
-            case .endGuest:
-                // The account is gone whatever becomes of its chores, which stay due.
-                shards.afterLeases { [self] in doChores(of: user) { _ in answer(.success(())) } }
+            // The account is gone whatever becomes of its chores, which stay due.
+            case .endGuest: doChores(of: user) { _ in answer(.success(())) }
             case .setWriters: doChores(of: user, answer: afterChange(answer))
             default: answer(.success(()))
             }

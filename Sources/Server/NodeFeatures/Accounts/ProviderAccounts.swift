@@ -105,10 +105,14 @@ package final class ProviderAccounts: Sendable {
         return base + "-" + Hex.encode(random.bytes(3))
     }
 
-    /// The first grants that are due in each shard that this node leads. They may be outdated:
-    /// ``claim(_:of:untilMs:answer:)`` finds out.
-    package func dueGrants(answer: @escaping Answer<[(user: UserID, grant: Grant)]>) {
-        let led = shards.map.owners(of: .accounts).sorted().filter(shards.leads)
+    /// The first grants that are due in each shard that this node leads, or `everywhere`. They may
+    /// be outdated: ``claim(_:of:untilMs:answer:)`` finds out.
+    package func dueGrants(
+        everywhere: Bool = false, answer: @escaping Answer<[(user: UserID, grant: Grant)]>
+    ) {
+        let led = shards.map.owners(of: .accounts).sorted().filter {
+            everywhere || shards.leads($0)
+        }
         let nowMs = shards.wallMs
         shards.read(.any, for: .node, answer) { queries in
             try led.flatMap { try queries.dueGrants(in: UInt16($0), nowMs: nowMs) }

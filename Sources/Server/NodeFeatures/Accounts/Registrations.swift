@@ -1,6 +1,6 @@
 import Bytes
 package import ChatEngine
-package import ChatModel
+import ChatModel
 package import NodeCore
 package import Platform
 import Session
@@ -16,12 +16,12 @@ package final class Registrations: RegistrationPort {
     private let signIns: SignIns
     private let accounts: AccountChanges
     private let tries: SignInLimits
-    private let limits: Limits
+    private let rules: RulesInForce
     private let random: any RandomSource
 
     package init(
         shards: Shards, names: Names, passwords: Passwords, signIns: SignIns,
-        accounts: AccountChanges, tries: SignInLimits, limits: Limits, random: any RandomSource
+        accounts: AccountChanges, tries: SignInLimits, rules: RulesInForce, random: any RandomSource
     ) {
         self.shards = shards
         self.names = names
@@ -29,9 +29,11 @@ package final class Registrations: RegistrationPort {
         self.signIns = signIns
         self.accounts = accounts
         self.tries = tries
-        self.limits = limits
+        self.rules = rules
         self.random = random
     }
+
+    private var limits: Limits { rules.facts.limits }
 
     /// Makes an account and signs its first device in.
     func register(_ request: Registration, answer: @escaping Answer<SignedIn>) {
@@ -142,6 +144,9 @@ package final class Registrations: RegistrationPort {
         of request: Registration, _ user: UserID, _ queries: Queries
     ) throws -> Invitation? {
         func denied(_ detail: String) -> ServiceError { ServiceError(.permissionDenied, detail) }
+        // The read barrier may have brought a stricter mode from another node.
+        let mode =
+            request.isByOperator ? .open : request.mode.stricter(rules.strictest.registration)
         // People paste the whole link, too.
         let code = (request.invite ?? "").filter { !$0.isWhitespace }.suffix(36)
         let found = try InvitationID(code).flatMap {
@@ -149,14 +154,14 @@ package final class Registrations: RegistrationPort {
         }
         guard let invitation = found?.invitation else {
             let isOpen = try request.isByOperator || !queries.needsInvitation()
-            if request.mode == .open, isOpen, !request.isGuest { return nil }
+            if mode == .open, isOpen, !request.isGuest { return nil }
             if !code.isEmpty { throw Self.notInvited }
             throw denied("registration is closed here: ask the operator for an invitation")
         }
         guard request.isGuest == (invitation.terms.guestUntilMs != nil) else {
             throw denied("this invitation is \(request.isGuest ? "not" : "only") for guests")
         }
-        if request.mode == .closed, let maker = invitation.maker,
+        if mode == .closed, let maker = invitation.maker,
             try !queries.account(maker).isOperator
         {
             throw denied("registration is closed here: only an operator's invitation lets you in")

@@ -9,30 +9,30 @@ import ShardStore
 package final class SignIns: SignInPort {
     private static let noMatch = ServiceError(
         .unauthenticated, "user name and password do not match")
+    private static let notGood = ServiceError(
+        .unauthenticated, "the token or ticket is not or no longer good")
 
     private let shards: Shards
     private let names: Names
     private let passwords: Passwords
     private let tries: SignInLimits
-    private let signingKey: CurrentKey
-    private let limits: Limits
+    private let rules: RulesInForce
     private let random: any RandomSource
-    private let tokens: Tokens
     private let tickets = Tickets()
 
     package init(
         shards: Shards, names: Names, passwords: Passwords, tries: SignInLimits,
-        signingKey: CurrentKey, limits: Limits, random: any RandomSource
+        rules: RulesInForce, random: any RandomSource
     ) {
         self.shards = shards
         self.names = names
         self.passwords = passwords
         self.tries = tries
-        self.signingKey = signingKey
-        self.limits = limits
+        self.rules = rules
         self.random = random
-        tokens = Tokens(key: signingKey)
     }
+
+    private var limits: Limits { rules.facts.limits }
 
     /// Checks a password, and a code if the account has a second factor, and signs a new device in.
     package func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>) {
@@ -97,10 +97,19 @@ package final class SignIns: SignInPort {
         }
     }
 
-    /// A new token for the same device.
-    package func refresh(_ identity: Identity, answer: @escaping Answer<SignedIn>) {
+    /// A new token for the device of one that was just authenticated. It has the same secret, so
+    /// the old token lasts until it expires. A token without a secret is exchanged for one with.
+    package func refresh(_ identity: Identity, token: String, answer: @escaping Answer<SignedIn>) {
         if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
-        issueToken(identity.user, identity.device, answer: answer)
+        // A key that comes from now on must end the new token as it ends the old one.
+        let tokens = Tokens(key: shards.key.present)
+        guard let claim = tokens.claim(of: token, nowMs: shards.wallMs) else {
+            return shards.refuse(answer, Self.notGood)
+        }
+        guard let secret = claim.secret else {
+            return issueToken(identity.user, identity.device, under: tokens, answer: answer)
+        }
+        seal(secret, identity.user, identity.device, under: tokens, answer: answer)
     }
 
     /// Signs a device of the asker out for good; answers once its token is refused.
@@ -149,18 +158,43 @@ package final class SignIns: SignInPort {
         _ proof: AuthProof, reading scope: ReadScope?, isForSetUp: Bool,
         answer: @escaping Answer<Identity>
     ) {
-        let nowMs = shards.wallMs
-        let identity =
+        // With an outdated key, a node would take tokens that have ended and refuse new ones.
+        shards.confirm(.of([])) { [self] error in
+            if let error { return shards.refuse(answer, error) }
+            let (key, nowMs) = (shards.key.present, shards.wallMs)
+            var (identity, device): (Identity?, DeviceProof) = (nil, .none)
             switch proof {
+            case .ticket(let ticket): identity = tickets.use(ticket, nowMs: shards.monotonicMs)
             case .token(let token):
-                tokens.identity(of: token, nowMs: nowMs) ?? claimedBot(token, nowMs: nowMs)
-            case .ticket(let ticket): tickets.use(ticket, nowMs: shards.monotonicMs)
+                let tokens = Tokens(key: key)
+                if let claim = tokens.claim(of: token, nowMs: nowMs) {
+                    (identity, device) = (claim.identity, .hash(claim.secret.map(tokens.hash)))
+                } else if let secret = ProgramSecret(token: token) {
+                    identity = Identity(program: secret.user, device: secret.device, nowMs: nowMs)
+                    identity?.key = key.generation
+                }
             }
-        guard let identity, identity.key == signingKey.number else {
-            return shards.refuse(
-                answer,
-                ServiceError(.unauthenticated, "the token or ticket is not or no longer good"))
+            guard let identity, identity.key == key.generation else {
+                return shards.refuse(answer, Self.notGood)
+            }
+            check(identity, device, reading: scope, isForSetUp: isForSetUp, answer: answer)
         }
+    }
+
+    /// What a device's row must agree to, beyond being there.
+    private enum DeviceProof {
+        /// A ticket was proven when it was issued, and a bot's device is the hash of its token.
+        case none
+        /// That of a token's secret, or nil for a token that has none.
+        case hash([UInt8]?)
+    }
+
+    /// Only the rows can tell whether a claim holds.
+    private func check(
+        _ identity: Identity, _ proof: DeviceProof, reading scope: ReadScope?, isForSetUp: Bool,
+        answer: @escaping Answer<Identity>
+    ) {
+        let nowMs = shards.wallMs
         // A device that was signed out on any node is out on all of them at once.
         let freshness: Freshness =
             switch scope {
@@ -179,7 +213,12 @@ package final class SignIns: SignInPort {
                 if scope == nil, try !queries.isActive(identity.user) {
                     throw ServiceError.accountClosed
                 }
-                throw ServiceError(.unauthenticated, "this device was signed out")
+                throw ServiceError.signedOut
+            }
+            if case .hash(let hash) = proof,
+                try !queries.takes(hash, identity.user, identity.device)
+            {
+                throw Self.notGood
             }
             if !isForSetUp, try queries.needsSecondFactor(identity.user) {
                 // On a socket, a denied permission would say that the account is closed.
@@ -193,14 +232,6 @@ package final class SignIns: SignInPort {
         }
     }
 
-    /// Whom a bot's token claims to stand for. Only the rows can tell whether it does.
-    private func claimedBot(_ token: String, nowMs: Milliseconds) -> Identity? {
-        guard let secret = ProgramSecret(token: token) else { return nil }
-        var identity = Identity(program: secret.user, device: secret.device, nowMs: nowMs)
-        identity.key = signingKey.number
-        return identity
-    }
-
     /// Notes that a device is in use, so that a user with too many devices loses the one that was
     /// idle for longest. If the command fails, the next request tries again.
     private func noteUse(of identity: Identity) {
@@ -208,15 +239,45 @@ package final class SignIns: SignInPort {
         shards.propose(.useDevice(user: identity.user, device: identity.device)) { _ in }
     }
 
-    /// Answers with a token for a device that was just opened or checked on this node.
+    /// Answers with a token for a device that was just opened on this node.
     func issueToken(_ user: UserID, _ device: DeviceID, answer: @escaping Answer<SignedIn>) {
+        shards.confirm(.of([])) { [self] error in
+            if let error { return shards.refuse(answer, error) }
+            issueToken(user, device, under: Tokens(key: shards.key.present), answer: answer)
+        }
+    }
+
+    /// The token has a secret as soon as the device's shard can store its hash.
+    private func issueToken(
+        _ user: UserID, _ device: DeviceID, under tokens: Tokens, answer: @escaping Answer<SignedIn>
+    ) {
+        guard shards.level.keepsDeviceSecrets else {
+            return seal(nil, user, device, under: tokens, answer: answer)
+        }
+        let secret = random.bytes(Tokens.secretBytes)
+        let refused: Answer<SignedIn> = { [self] result in
+            // This node may see all nodes upgraded a moment before the shard's leader does.
+            guard case .failure(.olderNodes) = result else { return answer(result) }
+            seal(nil, user, device, under: tokens, answer: answer)
+        }
+        let hash = tokens.hash(of: secret)
+        shards.propose(.addDeviceSecret(user: user, device: device, hash: hash), orRefuse: refused)
+        {
+            [self] _ in seal(secret, user, device, under: tokens, answer: answer)
+        }
+    }
+
+    private func seal(
+        _ secret: [UInt8]?, _ user: UserID, _ device: DeviceID, under tokens: Tokens,
+        answer: @escaping Answer<SignedIn>
+    ) {
         let latestMs = shards.wallMs + limits.tokenMs
-        shards.read(.any, for: .device(device), answer) { [tokens] queries in
+        shards.read(.any, for: .device(device), answer) { queries in
             guard let view = try queries.user(user) else { throw ServiceError.noUser }
             let expiresAtMs = min(latestMs, try queries.account(user).guestUntilMs ?? .max)
             let identity = Identity(user: user, device: device, expiresAtMs: expiresAtMs)
             var signedIn = SignedIn(
-                user: view, device: device, token: tokens.token(for: identity),
+                user: view, device: device, token: tokens.token(for: identity, secret: secret),
                 expiresAtMs: expiresAtMs)
             signedIn.needsSecondFactor = try queries.needsSecondFactor(user)
             return signedIn

@@ -13,7 +13,6 @@ package final class Changes: ChangePort {
 
     private let shards: Shards
     private let quotas: Quotas
-    private let leases: AccountLeases
     private let lookUp: ChangeLookUp
     private let attachments: Attachments
     private let names: Names
@@ -21,12 +20,11 @@ package final class Changes: ChangePort {
     private let keyEpochs: KeyEpochLeases = KeyEpochLeases()
 
     package init(
-        shards: Shards, quotas: Quotas, leases: AccountLeases, lookUp: ChangeLookUp,
+        shards: Shards, quotas: Quotas, lookUp: ChangeLookUp,
         attachments: Attachments, names: Names
     ) {
         self.shards = shards
         self.quotas = quotas
-        self.leases = leases
         self.lookUp = lookUp
         self.attachments = attachments
         self.names = names
@@ -55,7 +53,7 @@ package final class Changes: ChangePort {
             return answerIfDuplicate(request, user, orRefuse: refusal, answer)
         }
         if !queues.isUnderWay(user),
-            isText ? isKnownOpen(identity) : !needsLookUp(request, identity)
+            isText ? shards.isKnownSignedIn(identity) : !needsLookUp(request, identity)
         {
             return shards.propose(lookUp.command(request, user, Found()), answer: answer)
         }
@@ -70,7 +68,7 @@ package final class Changes: ChangePort {
     }
 
     private func needsLookUp(_ request: ChangeRequest, _ identity: Identity) -> Bool {
-        request.needsLookUp(for: identity.user) || !isKnownOpen(identity)
+        request.needsLookUp(for: identity.user) || !shards.isKnownSignedIn(identity)
             || !keyEpochs.covers(request, nowMs: shards.monotonicMs)
     }
 
@@ -81,7 +79,7 @@ package final class Changes: ChangePort {
     ) {
         let (user, start) = (identity.user, attachments.beginLookUp())
         let startMs = shards.monotonicMs
-        findWithPresentKeys(request, user, freshness(for: request, identity)) { [self] result in
+        findWithPresentKeys(request, identity, freshness(for: request, identity)) { [self] result in
             if case .success = result { keyEpochs.renew(for: request, from: startMs) }
             switch result {
             case .success(let found) where found.showsBlobs:
@@ -105,8 +103,8 @@ package final class Changes: ChangePort {
                     }
                     done()
                 }
-            case .failure(.accountClosed):
-                shards.refuse(answer, .accountClosed)
+            case .failure(let error) where error == .accountClosed || error == .signedOut:
+                shards.refuse(answer, error)
                 done()
             case .failure(let error):
                 answerIfDuplicate(request, user, orRefuse: error, answer)
@@ -115,31 +113,11 @@ package final class Changes: ChangePort {
         }
     }
 
-    /// Whether the asker's account is open, as far as that is known without the rows.
-    private func isKnownOpen(_ identity: Identity) -> Bool {
-        (identity.confirmed != nil || isLeased(identity.user.slot))
-            && !leases.wasClosed(identity.user)
-    }
-
-    /// Whether this node's copy of a slot's accounts can be trusted without a read barrier.
-    private func isLeased(_ slot: Slot) -> Bool {
-        if shards.isAlone { return true }
-        let (shard, nowMs) = (shards.shard(of: slot), shards.monotonicMs)
-        let (holds, isRenewalDue) = leases.check(shard, nowMs: nowMs)
-        if isRenewalDue, let slots = shards.map.slots(of: shard, .accounts) {
-            shards.confirm(.of([slots.lowerBound])) { [leases] error in
-                if error == nil { leases.renew(shard, from: nowMs) }
-            }
-        }
-        // A child does not inherit the lease, which may have been renewed behind the split.
-        return holds && shards.shard(of: slot) == shard
-    }
-
     /// How new the rows must be for the first look-up.
     private func freshness(for request: ChangeRequest, _ identity: Identity) -> Freshness {
         // Rows that are still being fetched lack more than what is new.
         guard shards.isCaughtUp else { return .all }
-        var slots = isKnownOpen(identity) ? [] : [identity.user.slot]
+        var slots = shards.isKnownSignedIn(identity) ? [] : [identity.user.slot]
         switch request {
         // Others' blocks and settings decide, and their accounts say who can inherit a group.
         case .createDirect, .createGroup, .changeMember(_, _, .some),
@@ -172,14 +150,15 @@ package final class Changes: ChangePort {
     /// lease vouched for. Only the look-up tells whose identities matter, and a shard that has none
     /// of them may be down.
     private func findWithPresentKeys(
-        _ request: ChangeRequest, _ user: UserID, _ freshness: Freshness,
+        _ request: ChangeRequest, _ identity: Identity, _ freshness: Freshness,
         _ next: @escaping Answer<Found>
     ) {
         guard request.isEncrypted, !shards.isAlone else {
-            return find(request, user, freshness, next)
+            return find(request, identity, freshness, next)
         }
         let leased = shards.map.dataShards.compactMap { shard -> ClosedRange<Slot>? in
-            guard let slots = shards.map.slots(of: shard, .accounts), isLeased(slots.lowerBound)
+            guard let slots = shards.map.slots(of: shard, .accounts),
+                shards.isLeased(slots.lowerBound)
             else { return nil }
             return shards.map.slots(of: shard, .accounts)
         }
@@ -188,26 +167,27 @@ package final class Changes: ChangePort {
                 !leased.contains { $0.contains(slot) }
             }
             if unsure.isEmpty { return next(.success(found)) }
-            find(request, user, .of(unsure), next)
+            find(request, identity, .of(unsure), next)
         }
-        find(request, user, freshness, confirm)
+        find(request, identity, freshness, confirm)
     }
 
     /// Runs the look-up. What it misses may only not have reached this node yet, so it tries once
     /// more behind a read barrier on all shards.
     private func find(
-        _ request: ChangeRequest, _ user: UserID, _ freshness: Freshness,
+        _ request: ChangeRequest, _ identity: Identity, _ freshness: Freshness,
         _ next: @escaping Answer<Found>
     ) {
-        let isLastTry = freshness == .all || shards.isAlone
+        let (user, isLastTry) = (identity.user, freshness == .all || shards.isAlone)
         let retry: Answer<Found> = { [self] result in
             guard case .failure(let error) = result, !isLastTry,
                 error.code == .notFound || request.isEncrypted && !error.isPassing
             else { return next(result) }
-            find(request, user, .all, next)
+            find(request, identity, .all, next)
         }
         shards.readAdmitted(freshness, for: .user(user), retry) { [self] queries in
             guard try queries.isActive(user) else { throw ServiceError.accountClosed }
+            try shards.requireSignedIn(identity, queries)
             return try lookUp.find(request, user, queries, at: shards.level, isFresh: isLastTry)
         }
     }

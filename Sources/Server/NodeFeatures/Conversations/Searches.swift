@@ -61,6 +61,7 @@ package final class Searches: SearchPort {
             // What ran while this waited may have used up the share.
             if !read.isBegun, let refusal = work.refusal(of: asker) { throw refusal }
             let queries = try shards.queries(read, for: asker)
+            try shards.requireSignedIn(identity, queries)
             var query = query
             if queries.view.remote != nil, !shards.level.searchesLoosely { query.languages = [] }
             return try measure(asker) {

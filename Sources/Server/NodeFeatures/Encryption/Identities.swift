@@ -1,5 +1,5 @@
 import ChatEngine
-package import ChatModel
+import ChatModel
 package import NodeCore
 import Secrets
 import Session
@@ -8,11 +8,11 @@ import Session
 package final class Identities: IdentityPort {
     let isOffered: Bool
     private let shards: Shards
-    private let limits: Limits
+    private let rules: RulesInForce
 
-    package init(shards: Shards, limits: Limits, isOffered: Bool) {
+    package init(shards: Shards, rules: RulesInForce, isOffered: Bool) {
         self.shards = shards
-        self.limits = limits
+        self.rules = rules
         self.isOffered = isOffered
     }
 
@@ -76,6 +76,7 @@ package final class Identities: IdentityPort {
     /// The rows count, so that neither another node nor a restart gives more. Two calls at once
     /// cannot pass together, since apply takes each version once.
     private func checkRate(_ times: [Milliseconds]) throws {
+        let limits = rules.facts.limits
         guard limits.isRateLimited,
             let oldestMs = times.dropFirst(limits.identitiesPerDay - 1).first
         else { return }

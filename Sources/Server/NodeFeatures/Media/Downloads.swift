@@ -15,6 +15,9 @@ package final class Downloads: DownloadPort {
         let rows: ReadWatch?
     }
 
+    private static let over = ServiceError(
+        .permissionDenied, "the URL has expired or is not ours: read the entry again")
+
     fileprivate let shards: Shards
     fileprivate let media: MediaKeeper
     fileprivate let signer: SignedLinks
@@ -35,9 +38,7 @@ package final class Downloads: DownloadPort {
             guard signer.isGenuine(link, signature: signature),
                 link.expiresAtMs > shards.wallMs
             else {
-                let error = ServiceError(
-                    .permissionDenied, "the URL has expired or is not ours: read the entry again")
-                return shards.refuse(answer, error)
+                return shards.refuse(answer, Self.over)
             }
             open(link, signedWith: keyNumber, answer: answer)
         case .user(let blob, let identity):
@@ -56,6 +57,8 @@ package final class Downloads: DownloadPort {
         let slots = [link.blob.slot, link.place?.slot].compactMap { $0 }
         shards.run(shards.fresh(.slots(slots)), on: { [media] in media.onReadLane($0) }, answer) {
             [self] read in
+            // The barrier may have brought a newer key.
+            guard signer.keyNumber == keyNumber else { throw Self.over }
             let ((record, name), rows) = try read.watching {
                 try find(link.blob, for: nil, at: link.place, in: $0)
             }

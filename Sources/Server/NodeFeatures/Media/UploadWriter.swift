@@ -24,13 +24,12 @@ package final class UploadWriter: Sendable {
     private let disk: DiskAdmission
     private let quota: MediaQuota
     private let signer: SignedLinks
-    private let bytesMax: UInt64
     private let random: any RandomSource
     private let fail: @Sendable (NodeFailure) -> Void
 
     package init(
         blobs: BlobStore, lanes: NodeLanes, shards: Shards, media: MediaKeeper, disk: DiskAdmission,
-        quota: MediaQuota, signer: SignedLinks, bytesMax: UInt64, random: any RandomSource,
+        quota: MediaQuota, signer: SignedLinks, random: any RandomSource,
         fail: @escaping @Sendable (NodeFailure) -> Void
     ) {
         self.lanes = lanes
@@ -40,7 +39,6 @@ package final class UploadWriter: Sendable {
         self.disk = disk
         self.quota = quota
         self.signer = signer
-        self.bytesMax = bytesMax
         self.random = random
         self.fail = fail
         self.blobs = blobs
@@ -64,7 +62,7 @@ package final class UploadWriter: Sendable {
         _ next: @escaping @Sendable (MediaQuota.Reservation, _ isGuest: Bool) -> Void
     ) {
         let size = request.size ?? 0
-        if size > bytesMax { return shards.refuse(answer, tooLarge) }
+        if size > quota.fileBytesMax { return shards.refuse(answer, tooLarge) }
         if let hash = request.contentHash, hash.count != SHA256.byteCount {
             let error = ServiceError(.invalidArgument, "X-Content-SHA256: 64 hexadecimal digits")
             return shards.refuse(answer, error)
@@ -156,12 +154,12 @@ package final class UploadWriter: Sendable {
     }
 
     private var tooLarge: ServiceError {
-        ServiceError(.tooLarge, "media: at most \(bytesMax) bytes")
+        ServiceError(.tooLarge, "media: at most \(quota.fileBytesMax) bytes")
     }
 
     /// Throws if a file of this size is larger than the server allows.
     func requireAllowed(size: UInt64) throws(ServiceError) {
-        guard size <= bytesMax else { throw tooLarge }
+        guard size <= quota.fileBytesMax else { throw tooLarge }
     }
 
     /// Throws unless the disk takes so many more bytes.

@@ -31,7 +31,7 @@ package struct Invitations: Sendable {
         return .change([.server(.invite(invitation))]) { queries in
             // A request that was under way must not outlast the sign-out that revoked the others.
             if let maker, try queries.device(maker.user, maker.device) == nil {
-                throw ServiceError(.unauthenticated, "this device was signed out")
+                throw ServiceError.signedOut
             }
             return .invitation(view)
         }

@@ -31,8 +31,11 @@ package struct PlanRunner: Sendable {
         _ plan: @escaping @Sendable (Queries) throws -> Plan
     ) {
         let asker = identity.map { Asker.user($0.user) } ?? .node
-        shards.read(shards.fresh(.all, for: identity), for: asker, orRefuse: answer, plan) {
-            [self] plan in
+        shards.read(shards.fresh(.all, for: identity), for: asker, orRefuse: answer) {
+            [shards] queries in
+            if let identity { try shards.requireSignedIn(identity, queries) }
+            return try plan(queries)
+        } then: { [self] plan in
             switch plan {
             case .answer(let found): answer(.success(found))
             case .run(let steps): steps(answer)

@@ -13,10 +13,9 @@ package struct BotPermits: Sendable {
     private static let commandMs: Milliseconds = 30 * 60_000
     private static let over = ServiceError(.notFound, "this URL is not or no longer good")
 
-    private let key: CurrentKey
     private let shards: Shards
 
-    package init(key: CurrentKey, shards: Shards) { (self.key, self.shards) = (key, shards) }
+    package init(shards: Shards) { self.shards = shards }
 
     func ticket(_ ticket: SocketTicket) -> String {
         seal(.botSocket, ticket.bot, lifeMs: Self.ticketMs) {
@@ -31,8 +30,8 @@ package struct BotPermits: Sendable {
             .map { SocketTicket(bot: $0.bot, number: $0.value.number, baseURL: $0.value.url) }
     }
 
-    /// False for a bot whose permit was signed with a key that has been replaced since.
-    func isOfPresentKey(_ bot: Identity) -> Bool { bot.key == key.number }
+    /// False for a bot whose permit is from before everybody was signed out.
+    func isOfPresentKey(_ bot: Identity) -> Bool { bot.key == shards.key.generation }
 
     func upload(_ blob: BlobID, by bot: Identity) -> String {
         seal(.botUpload, bot, lifeMs: Self.uploadMs) { $0.write(id: blob) }
@@ -75,13 +74,14 @@ package struct BotPermits: Sendable {
         writer.write(id: bot.device)
         writer.write(varint: shards.wallMs + lifeMs)
         write(&writer)
-        return SealedToken.seal(purpose: purpose.rawValue, payload: writer.bytes, key: key.bytes)
+        return SealedToken.seal(
+            purpose: purpose.rawValue, payload: writer.bytes, key: shards.key.bytes)
     }
 
     private func open<Value>(
         _ text: String, _ purpose: TokenPurpose, _ read: (inout ByteReader) throws -> Value
     ) -> (bot: Identity, value: Value)? {
-        let keyNumber = key.number
+        let key = shards.key.present
         guard let payload = SealedToken.open(text, purpose: purpose.rawValue, key: key.bytes) else {
             return nil
         }
@@ -89,7 +89,7 @@ package struct BotPermits: Sendable {
         return try? ByteReader.readAll(payload) { reader -> (bot: Identity, value: Value) in
             var bot = Identity(
                 program: try reader.readID(), device: try reader.readID(), nowMs: nowMs)
-            bot.key = keyNumber
+            bot.key = key.generation
             guard try reader.readVarint() > nowMs else { throw Self.over }
             return (bot, try read(&reader))
         }
@@ -101,8 +101,11 @@ package struct BotPermits: Sendable {
     ) {
         guard let opened else { return shards.refuse(answer, Self.over) }
         let bot = opened.bot
-        shards.read(shards.fresh(bot.user), for: .device(bot.device), answer) { queries in
-            guard try queries.device(bot.user, bot.device) != nil else { throw Self.over }
+        let keyNumber = shards.key.number
+        shards.read(shards.fresh(bot.user), for: .device(bot.device), answer) { [shards] queries in
+            // The barrier may have brought a newer key.
+            guard try queries.device(bot.user, bot.device) != nil, shards.key.number == keyNumber
+            else { throw Self.over }
             return opened
         }
     }

@@ -132,7 +132,7 @@ package final class CommandReplies: Sendable {
     func noteUnanswered(
         _ command: SlashCommand, by user: UserID, tries: Int = CommandReplies.triesMax
     ) {
-        let bot = Identity(program: user, device: DeviceID(high: 0, low: 0), nowMs: shards.wallMs)
+        let bot = Identity(program: user, device: Identity.noDevice, nowMs: shards.wallMs)
         let all = Array(Self.acknowledgement...Self.notice)
         let retry: Answer<Void> = { [self] result in
             guard case .failure(let error) = result, error.isPassing, tries > 1 else { return }

@@ -107,10 +107,8 @@ package final class ProgramAccounts: ProgramAccountPort {
             return change(.changeBot(id, wanted), by: asker, thenShow: id)
         case .renewToken(let name):
             let secret = ProgramSecret(of: try bot(named: name, queries).user.id, random)
-            return afterLeases(
-                change(
-                    .renewToken(secret.user, secret.device), by: asker, thenShow: secret.user,
-                    secret))
+            return change(
+                .renewToken(secret.user, secret.device), by: asker, thenShow: secret.user, secret)
         case .testBot(let name): return try test(try bot(named: name, queries), queries)
         }
     }
@@ -197,14 +195,6 @@ package final class ProgramAccounts: ProgramAccountPort {
                     return .bot(view)
                 }
             }
-        }
-    }
-
-    /// Answers only when no node lets a socket with the old token send any more.
-    private func afterLeases(_ steps: @escaping Steps) -> Steps {
-        if shards.isAlone { return steps }
-        return { [shards] answer in
-            steps { result in shards.later(after: AccountLeases.wait) { answer(result) } }
         }
     }
 

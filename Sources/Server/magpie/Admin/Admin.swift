@@ -112,7 +112,7 @@ extension ServerStatus: ShownAnswer {
         }
         if isStarting { return [first] }
         let lack = media?.lack.map { ["this node \($0)"] } ?? []
-        return [first] + table(of: nodes) + summary(of: shards) + lack
+        return [first] + table(of: nodes) + summary(of: shards) + lack + (disagreements ?? [])
     }
 
     /// The first thing that is wrong with the cluster, or nil.
@@ -136,13 +136,16 @@ extension ServerStatus: ShownAnswer {
             return ["other nodes run, but not together with this one: see the reasons above"]
         }
         if let voters = down.first?.voters {
+            // This node cannot tell whether it is behind, and then a recovery would lose data.
             let remedy =
-                "no majority of the voters \(list(voters)) can be reached: start them, "
-                + "or see 'magpie recover --help' if they are lost for good"
-            guard down.allSatisfy({ $0.kind == "conversations" }) else { return [remedy] }
+                "start them. If they are lost for good, another node may have newer data than this "
+                + "one: read docs/operate/clusters.md#quorum-is-lost"
+            guard down.allSatisfy({ $0.kind == "conversations" }) else {
+                return ["no majority of the voters \(list(voters)) can be reached: \(remedy)"]
+            }
             return ["shards of conversations that are down: \(list(down.map(\.shard)))"]
                 + down.map { "shard \($0.shard) needs two of the nodes \(list($0.voters))" }
-                + ["start them, or see 'magpie recover --help' if they are lost for good"]
+                + [remedy]
         }
         if let outages { return outages }
         let leaderless = shards.filter { $0.leader == nil }.map(\.shard)

@@ -13,11 +13,13 @@ extension Admin {
             abstract:
                 "Make all tokens and links worthless, after a data directory got into wrong hands.",
             discussion: """
-                The server signs with a new key from now on. Everybody signs in again, guests \
-                need a new link, and invitations and links to files stop working. A node that is \
-                away takes the new key when it comes back. Copy the file operator-token anew to \
-                where copies of it are used, and run "magpie admin bot new-token" for each bot \
-                that has an events URL.
+                The server signs with a new key from now on. Everybody signs in again, and guests \
+                need a new link. Invitations of people and of nodes, links to files and the \
+                operator's token stop working. Each node makes a new key for its peers, and gets a \
+                new HTTPS certificate if it has obtained its own. Backups still open.
+
+                The command names the nodes that it could not reach, and what you must replace \
+                yourself. docs/operate/secrets.md lists all secrets.
 
                 Example:
                   magpie admin new-key
@@ -34,6 +36,8 @@ extension Admin {
             try await server.forEach("invites", of: { .people(.invitations($0)) }) { _ in
                 invitations += 1
             }
+            let open = try? await JoiningStatus(body: server.ask(.joining(.state))).invitations
+            invitations += open?.count { $0.usedBy == nil } ?? 0
             let lines = [
                 "All devices of \(counted(accounts, "account")) are signed out.",
                 "\(counted(invitations, "invitation")), all links to files and all copies of the "
@@ -42,10 +46,21 @@ extension Admin {
             return Destruction(
                 losses: lines, question: "Make a new key?", destroysData: false,
                 keepsOutputClean: true,
-                perform: {
-                    try await target.change(
-                        .newKey, saying: "there is a new key: everybody signs in again")
-                })
+                perform: { try await change(through: server) })
+        }
+
+        private func change(through server: OperatorAccess) async throws {
+            let body = try await server.ask(.newKey, seconds: 40)
+            if target.json { return Target.print(json: body) }
+            print("there is a new key: everybody signs in again")
+            guard let change = try? JSONDecoder().decode(KeyChange.self, from: body) else { return }
+            for node in change.unreached {
+                print(
+                    "Node \(node) was not reached, and still goes by all former keys. Start it and "
+                        + "run this command again, or replace or remove it.")
+            }
+            print("What is left for you to do:")
+            for step in change.steps { print("- \(step.escaped)") }
         }
     }
 
@@ -93,7 +108,7 @@ extension Admin {
             abstract: "Take a node out of the cluster, for good.",
             discussion: """
                 Its replicas leave their groups; then it is no peer any more. If it lives, let it \
-                run until status does not show it, and stop it then. One node at a time; refused \
+                run: it deletes its secrets and its data, and stops. One node at a time; refused \
                 where the others would have no majority, all still fetch files, or have no room \
                 for its files. Until it is gone, --cancel takes the removal back.
 
@@ -135,6 +150,14 @@ extension Admin {
             if others.count(where: { !$0.leaving && $0.role != "standby" }) < 3 {
                 lines.append("The cluster then stops whenever one node does.")
             }
+            lines.append(
+                leaving.connected
+                    ? "It then deletes its secrets and its data, and stops. Its backups and side "
+                        + "copies stay, and its log names them."
+                    : "Its disk keeps all that it has stored.")
+            let status = try ServerStatus(body: await target.access.find().ask("/status"))
+            lines.append(status.partingLine)
+            lines += (status.disagreements ?? []).map { "Its settings stop counting. \($0)" }
             return Destruction(
                 losses: lines, question: "Remove node \(node)?",
                 keepsOutputClean: true,
@@ -175,6 +198,9 @@ extension Admin {
                 are the same, nothing need be said: start the node with an empty directory. For a \
                 node that has moved with its data, this stores the addresses that the files name.
 
+                The lost machine's certificate stays valid for that number. To shut it out, use \
+                "magpie admin invite-node --replace" instead.
+
                 Example:
                   magpie admin replace-node --node 2 --peer db9:9080 --node-url https://db9:8080
                 """)
@@ -198,8 +224,12 @@ extension Admin {
             let line =
                 "After this, node \(node) is no longer looked for at \(old.peer) and \(old.url). "
                 + "\(counted(others.count(where: \.connected), "other node")) can fill a new one."
+            let status = try ServerStatus(body: await target.access.find().ask("/status"))
+            let isSuccessor =
+                !old.connected && old.ownKey != true && (old.peer != peer || old.url == nodeURL)
             return Destruction(
-                losses: [line], question: "Replace node \(node)?", destroysData: false,
+                losses: [line] + (isSuccessor ? [status.partingLine] : []),
+                question: "Replace node \(node)?", destroysData: false,
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
@@ -219,5 +249,17 @@ extension Admin.Target {
             throw CommandFailure("no node \(number) in this cluster, which has the nodes \(known)")
         }
         return (node, nodes.filter { $0.node != number })
+    }
+}
+
+extension ServerStatus {
+    /// What follows from the new key that the cluster takes when a machine is removed or replaced.
+    fileprivate var partingLine: String {
+        guard level ?? 0 >= ShardLevel.safe.rawValue else {
+            return "Not all nodes run this release. So either everybody is signed out, or the old "
+                + "machine's secrets stay valid until you run 'magpie admin new-key'."
+        }
+        return "The operator's token changes, and open invitations and links to files stop "
+            + "working. People stay signed in, unless their device still has a token of 0.5.0."
     }
 }

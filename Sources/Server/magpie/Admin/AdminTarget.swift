@@ -65,7 +65,7 @@ extension Admin {
         }
 
         /// JSON may hold C1 controls and marks that reverse the writing. Escapes keep its meaning.
-        private static func print(json: Data) {
+        static func print(json: Data) {
             Swift.print(String(decoding: json, as: UTF8.self).escaped)
         }
     }

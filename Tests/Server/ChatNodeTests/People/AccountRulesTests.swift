@@ -43,7 +43,7 @@ import Testing
     func unusedDevice(days: Int) throws {
         let world = try SimulatedNode.started(seed: 85)
         let ann = try #require(world.register("ann"))
-        let token = try #require(world.node?.token(for: ann))
+        let token = try #require(world.token(for: ann))
         world.machineClock.jump(milliseconds: Int64(days) * Self.dayMs)
         let identity = world.call {
             $0.ports.signIns.authenticate(.token(token), reading: nil, answer: $1)

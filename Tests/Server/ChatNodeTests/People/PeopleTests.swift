@@ -62,7 +62,9 @@ import Testing
         cluster.node(1)?.ports.operators.operate(
             .change("bea", .delete(erasesMessages: true)), by: nil
         ) { _ in }
-        cluster.pass(seconds: 1)
+        let shards = try #require(cluster.node(1)).shards
+        try #require(
+            cluster.run { shards.attempt { try $0.account(bea).isDeleted } == .success(true) })
         cluster.kill(1)
         #expect(try ask { try $0.account(bea).isDeleted && $0.isMember(bea, of: group) })
         cluster.pass(seconds: 45)

@@ -23,6 +23,7 @@ final class SimulatedNode {
     private(set) var failure: String?
     private(set) var startFailure: String?
     private var machine: SimulatedMachine?
+    private var tokens: [DeviceID: String] = [:]
     private var boots: UInt64 = 0
     var configure: Configure = { _ in }
     /// What the operator was told.
@@ -138,9 +139,14 @@ final class SimulatedNode {
     // MARK: What users do
 
     func register(_ name: String) -> Identity? {
-        try? call { $0.ports.registrations.register(Registration(name), answer: $1) }?.get()
-            .identity
+        let made = try? call { $0.ports.registrations.register(Registration(name), answer: $1) }?
+            .get()
+        if let made { tokens[made.device] = made.token }
+        return made?.identity
     }
+
+    /// The token that a device got when its user was registered.
+    func token(for identity: Identity) -> String? { tokens[identity.device] }
 
     func change(_ request: ChangeRequest, by identity: Identity) -> Result<
         CommandResult, ServiceError
@@ -187,11 +193,6 @@ final class SimulatedNode {
             if !view.hasMore { return entries }
         }
     }
-}
-
-extension ChatNode {
-    /// A token that this node would have given out.
-    func token(for identity: Identity) -> String { Tokens(key: signingKey).token(for: identity) }
 }
 
 /// A value that closures of the node's lanes fill in.

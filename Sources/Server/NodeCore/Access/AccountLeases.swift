@@ -1,16 +1,14 @@
-import Bytes
 package import ChatModel
-import NodeCore
-import Replication
+import ShardStore
 import Synchronization
 
-/// Lets a socket's sends into the log without reading whether its account is still open, and lets
-/// encrypted ones rely on this node's copy of their readers' identities.
+/// Lets a socket's sends into the log without reading whether its device is still signed in, and
+/// lets encrypted ones rely on this node's copy of their readers' identities.
 ///
 /// An account and a conversation lie in different shards, so apply cannot check. A read barrier
 /// for each send would double its latency. Instead, one barrier on a shard vouches for all of its
-/// accounts for ``lengthMs``, and whoever closes an account or replaces its keys in a cluster waits
-/// longer than that before answering. By then each node has applied the change or has no lease.
+/// accounts for ``lengthMs``, and one on the meta shard for the cluster's key. Whoever withdraws
+/// access answers only when each node has applied the change or has no lease (``RollCall``).
 package final class AccountLeases: Sendable {
     static let lengthMs: Milliseconds = 2_000
     /// With room for clocks that run at different speeds.
@@ -22,10 +20,12 @@ package final class AccountLeases: Sendable {
     }
 
     private struct State {
-        var leases: [GroupID: Lease] = [:]
+        var leases: [ShardID: Lease] = [:]
         /// Users who may have a socket that must close, and when that was last seen. Their sends
         /// take the way through the rows.
         var closed: [UserID: Milliseconds] = [:]
+        /// Snapshots that have replaced rows, and whose sign-outs are not in ``closed`` yet.
+        var unreadSnapshots: Int = 0
     }
 
     private let state = Mutex(State())
@@ -33,7 +33,7 @@ package final class AccountLeases: Sendable {
     package init() {}
 
     /// Whether a shard's lease holds, and whether the caller is to renew it. Times are monotonic.
-    func check(_ shard: GroupID, nowMs: Milliseconds) -> (holds: Bool, isRenewalDue: Bool) {
+    func check(_ shard: ShardID, nowMs: Milliseconds) -> (holds: Bool, isRenewalDue: Bool) {
         state.withLock { state in
             let lease = state.leases[shard] ?? Lease()
             let isDue = nowMs >= lease.renewalMs
@@ -42,12 +42,26 @@ package final class AccountLeases: Sendable {
         }
     }
 
-    /// A read barrier that began at a time has passed.
-    func renew(_ shard: GroupID, from startMs: Milliseconds) {
-        state.withLock { $0.leases[shard, default: Lease()].endMs = startMs + Self.lengthMs }
+    func holds(_ shard: ShardID, nowMs: Milliseconds) -> Bool {
+        state.withLock { nowMs < $0.leases[shard]?.endMs ?? 0 }
     }
 
-    func wasClosed(_ user: UserID) -> Bool { state.withLock { $0.closed[user] != nil } }
+    /// A read barrier that began at a time has passed.
+    func renew(_ shard: ShardID, from startMs: Milliseconds) {
+        state.withLock { state in
+            let endMs = max(state.leases[shard]?.endMs ?? 0, startMs + Self.lengthMs)
+            state.leases[shard, default: Lease()].endMs = endMs
+        }
+    }
+
+    func wasClosed(_ user: UserID) -> Bool {
+        state.withLock { $0.closed[user] != nil || $0.unreadSnapshots > 0 }
+    }
+
+    /// Makes all sends check the rows from when a snapshot is installed until it is read.
+    package func noteSnapshot(isRead: Bool) {
+        state.withLock { $0.unreadSnapshots += isRead ? -1 : 1 }
+    }
 
     /// Makes the user's sends check the rows, because one of their sockets may have to close.
     package func noteClosed(_ user: UserID, nowMs: Milliseconds) {
@@ -60,15 +74,5 @@ package final class AccountLeases: Sendable {
             state.closed = state.closed.filter { nowMs < $0.value + 60_000 }
             return state.closed.keys.sorted()
         }
-    }
-}
-
-extension Shards {
-    /// Runs `job` once no node trusts accounts as they were before now.
-    func afterLeases(_ job: @escaping @Sendable () -> Void) {
-        #if PlantedBugs
-            if PlantedBug.skipLeaseWait.isOn { return job() }
-        #endif
-        if isAlone { job() } else { later(after: AccountLeases.wait, job) }
     }
 }
