@@ -114,6 +114,13 @@ public final class ChatClient: Sendable {
             guard let self else { return timer.cancel() }
             Task { try? await self.renewToken() }
         }
+        // A token without a secret ends when a node is removed. The server gives one with a secret
+        // as soon as all its nodes are upgraded.
+        entrance.loop.scheduleRepeatedTask(initialDelay: .seconds(30), delay: .seconds(30)) {
+            [weak self] timer in
+            guard let self, !token.hasPrefix(SignedIn.tokenPrefix) else { return timer.cancel() }
+            Task { try? await self.renewToken() }
+        }
     }
 
     deinit {

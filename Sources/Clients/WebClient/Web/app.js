@@ -225,13 +225,9 @@ class App {
     const { token, user, stays, keptAtMs = 0 } = saved() || {};
     if (user?.id !== me.id) return;
     api.token = token; // another tab may have renewed it
-    if (
-      this.isRenewing ||
-      !link.isReady ||
-      !link.isHolder ||
-      Math.abs(Date.now() - keptAtMs) < 4 * HOUR_MS
-    )
-      return; // clocks are set back, too
+    // Clocks are set back, too. A token without a secret would end when a node is removed.
+    const isFresh = Math.abs(Date.now() - keptAtMs) < 4 * HOUR_MS && token.startsWith("mgp_");
+    if (this.isRenewing || !link.isReady || !link.isHolder || isFresh) return;
     this.isRenewing = true;
     const session = await api.refresh().catch(ignoreExpected);
     if (session && saved()?.token === token) api.token = keep(session, stays).token;
