@@ -10,6 +10,8 @@ import Testing
         arguments: [
             (Restriction.blocked, Attempt.writeToGroup, Attempt.seePeer),
             (.disabled, .beWrittenTo, .useToken), (.deleted, .beSearched, .beMember),
+            (.signedOutByOtherDevice, .signIn, .read),
+            (.signedOutByPasswordReset, .beWrittenTo, .signIn),
         ])
     func attempts(restriction: Restriction, allowed: Attempt, forbidden: Attempt) {
         var checker = RestrictionChecker(restriction, of: "ann", verdict: verdict)

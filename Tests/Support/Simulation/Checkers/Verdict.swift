@@ -31,7 +31,7 @@ package enum Invariant: String, Sendable, Codable, CaseIterable {
     case recovery = "I12 equal positions have equal rows"
     case ownership = "I13 one owner per slot"
     case membership = "I14 nobody without membership reads anything"
-    case restriction = "I14 nothing passes a closed account or a block"
+    case restriction = "I14 nothing passes a sign-out, a closed account or a block"
     case traps = "I14 no input traps the process"
     case bounds = "I15 bounded memory"
     case retention = "retention: what is due expires, and nothing else"

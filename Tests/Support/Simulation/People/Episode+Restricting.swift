@@ -5,27 +5,62 @@ import Session
 // kinds that its seed has.
 extension Episode {
     func setRestriction(_ isOn: Bool, on member: SimulatedMember, done: @escaping Script.Done) {
-        let user = subject.user
-        let change: AccountChange =
-            restriction.isDeletion
-            ? .delete(erasesMessages: restriction == .erased) : .setDisabled(isOn)
-        world.call(member, timeoutMs: 10_000) {
-            [self] (node, answer: @escaping Answer<PeopleAnswer>) in
-            if restriction == .blocked {
-                node.people.people(
-                    .relate(user, .block(isOn)), by: peer.identity, answer: answer)
-            } else if restriction.isDeletion, world.isDrawn(3) {
-                let request = PeopleRequest.deleteAccount(
-                    password: Town.password, erasesMessages: restriction == .erased)
-                node.people.people(request, by: subject.identity, answer: answer)
-            } else {
-                node.operators.operate(.change("\(user)", change), by: nil, answer: answer)
-            }
-        } done: { [world] outcome in
+        world.call(member, timeoutMs: 10_000) { [self] node, answer in
+            ask(node, toRestrict: isOn, answer: answer)
+        } done: { [world] (outcome: SimulatedWorld.Outcome<PeopleAnswer>) in
             if case .answer(.failure(.olderNodes)) = outcome {
                 world.marks.reach(.restrictionEarly)
             }
             done(outcome.value != nil && outcome.value != .underWay)
+        }
+    }
+
+    private func ask(
+        _ node: NodePorts, toRestrict isOn: Bool, answer: @escaping Answer<PeopleAnswer>
+    ) {
+        let own = subject.identity
+        let asker = otherDevice ?? own
+        func operate(_ change: AccountChange) {
+            node.operators.operate(.change("\(own.user)", change), by: nil, answer: answer)
+        }
+        switch restriction {
+        case .blocked:
+            node.people.people(.relate(own.user, .block(isOn)), by: peer.identity, answer: answer)
+        case .disabled: operate(.setDisabled(isOn))
+        case .deleted, .erased:
+            let erases = restriction == .erased
+            guard world.isDrawn(3) else { return operate(.delete(erasesMessages: erases)) }
+            node.people.people(
+                .deleteAccount(password: Town.password, erasesMessages: erases), by: own,
+                answer: answer)
+        case .signedOutByItself, .signedOutByOtherDevice:
+            node.signIns.signOut(asker, device: own.device) { answer($0.map { _ in .done }) }
+        case .signedOutByOperator: operate(.signOut)
+        case .signedOutByNewPassword:
+            // The same text, so that the password is known after a try without an answer.
+            let request = ProfileRequest(password: Town.password, currentPassword: Town.password)
+            node.profiles.updateProfile(asker, request) { answer($0.map { _ in .done }) }
+        case .signedOutByPasswordReset:
+            node.operators.operate(.resetPassword("\(own.user)"), by: nil, answer: answer)
+        }
+    }
+
+    /// A sign-out without an answer proves nothing, and its repeat may find no device. So each try
+    /// signs new devices in.
+    func restrictNewDevice(on member: SimulatedMember, done: @escaping Script.Done) {
+        let signInAndOut: @Sendable () -> Void = { [self] in
+            subject.hangUp()
+            signIn(subject, on: member) { [self] isIn in
+                if isIn { restrict(on: member, done: done) } else { done(false) }
+            }
+        }
+        if restriction == .signedOutByItself { return signInAndOut() }
+        world.call(member) { [self] node, answer in
+            node.signIns.signIn(subject.signIn, answer: answer)
+        } done: { [self] outcome in
+            guard let signedIn = outcome.value else { return done(false) }
+            otherDevice = Town.Device(signedIn).identity
+            signInAndOut()
         }
     }
 
@@ -36,17 +71,24 @@ extension Episode {
             for socket in subject.sockets { socket.transmit(.message(message(.writeToGroup))) }
         }
         world.later(ms: 1_000) { [self] in
-            if world.isDrawn(2) { delayNode(otherThan: member) }
+            if !world.isDrawn(3) { delayNode(otherThan: member) }
+            if world.isStormy, world.isDrawn(2) { world.pick(world.relays)?.stall(forMs: 4_000) }
             setRestriction(true, on: member, done: done)
         }
     }
 
-    /// A node hears nothing for longer than a lease lasts, but can still forward commands.
+    /// For longer than a lease lasts, a node is paused, or hears nothing but can still forward
+    /// commands.
     private func delayNode(otherThan asked: SimulatedMember) {
-        guard world.isStormy, world.options.faults.contains(.clog),
-            world.members.allSatisfy({ $0.program == .newest }),
+        guard world.isStormy, world.members.allSatisfy({ $0.program == .newest }),
+            let fault = world.pick(world.options.faults.filter { $0 == .clog || $0 == .pause }),
             let late = world.pick(world.serving.filter { $0 !== asked })
         else { return }
+        world.trace.note("node \(late.number) is to lag: \(fault)")
+        if fault == .pause, let machine = late.machine {
+            machine.pause()
+            return world.later(ms: 4_000) { machine.resume() }
+        }
         for other in world.members where other !== late {
             world.network.clog(from: other.number, to: late.number, nanoseconds: 4_000_000_000)
         }

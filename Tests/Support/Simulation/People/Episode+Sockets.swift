@@ -18,24 +18,30 @@ extension Episode {
     func reconnect(on member: SimulatedMember, done: @escaping Script.Done) {
         peer.hangUp()
         signIn(peer, on: member) { [self] isIn in
-            guard isIn, !checker.forbids(.signIn) else { return done(isIn) }
+            guard isIn, !checker.forbids(.useToken) else { return done(isIn) }
             subject.hangUp()
             signIn(subject, on: member, done: done)
         }
     }
 
-    /// Opens a socket to each node that has none of this person.
+    /// Opens a socket to each node and each relay that has none of this person.
     func connect(_ person: Person) {
         guard let token = person.device?.token else { return }
         person.sockets.removeAll { !$0.isOpen }
-        let others = world.serving.filter { member in
-            !person.sockets.contains { $0.member === member }
-        }
         let isSubject = person === subject
-        person.sockets += others.compactMap { member in
-            PlainSocket(to: member, token: token) { [weak self, node = member.number] frame in
+        func open(to member: SimulatedMember, through relay: SimulatedRelay?) {
+            if person.sockets.contains(where: { $0.member === member && $0.relay === relay }) {
+                return
+            }
+            let socket = PlainSocket(to: member, through: relay, token: token) {
+                [weak self, node = member.number] frame in
                 if isSubject { self?.received(frame, from: node) }
             }
+            if let socket { person.sockets.append(socket) }
+        }
+        for member in world.serving { open(to: member, through: nil) }
+        for relay in world.relays {
+            if let member = relay.upstream { open(to: member, through: relay) }
         }
     }
 
@@ -43,8 +49,15 @@ extension Episode {
         for socket in subject.sockets where socket.isOpen {
             socket.transmit(.message(message(.writeToPeer)))
             socket.transmit(.watch(conversations: [], users: [peer.user]))
-            guard restriction.closesAccount else { continue }
-            world.marks.reach(.socketOutlivedAccount)
+            guard restriction.endsDevice else { continue }
+            if restriction.closesAccount {
+                world.marks.reach(.socketOutlivedAccount)
+            } else {
+                world.marks.reach(
+                    socket.relay == nil ? .socketOutlivedDevice : .relaySocketOutlivedDevice)
+            }
+            socket.transmit(
+                .mark([MarkRequest(conversation: direct, delivered: nil, read: seqToMark)]))
             socket.transmit(.message(message(.writeToGroup)))
             socket.transmit(.pull(group, .newest, limit: nil))
             socket.transmit(.search(Self.query))

@@ -2,8 +2,8 @@ import ChatModel
 import Session
 
 /// Two new users, the subject and the peer, talk directly and in a group. Then the subject is
-/// restricted, and both try on every node what must not work any more. A block or a disabling is
-/// lifted afterwards, and everything must work again.
+/// restricted or signed out, and both try on every node what must not work any more. A block or a
+/// disabling is lifted afterwards, and everything must work again.
 ///
 /// A command with an unknown outcome can be applied much later. Each episode therefore has its own
 /// users: no earlier request can lift its restriction.
@@ -40,8 +40,13 @@ final class Episode: @unchecked Sendable {
     let subject: Person
     let peer: Person
     var checker: RestrictionChecker
+    /// A second device of the subject, which signs the first out.
+    var otherDevice: Identity?
     private(set) var direct = ConversationID(high: 0, low: 0)
     private(set) var group = ConversationID(high: 0, low: 0)
+    /// A message of the peer in the direct conversation. The subject's own messages move its mark
+    /// to other seqs, so only a `mark` frame moves it here.
+    private(set) var seqToMark: EntrySequence = 0
     private let script: Script
 
     init(number: Int, _ restriction: Restriction, world: SimulatedWorld, script: Script) {
@@ -58,18 +63,20 @@ final class Episode: @unchecked Sendable {
         planMeeting()
         if restriction.isDeletion, world.options.faults.contains(.kill), world.isDrawn(2) {
             planInterruptedDeletion()
+        } else if restriction.isSignOutByUser {
+            step("sign in and out") { [self] in restrictNewDevice(on: $0, done: $1) }
         } else {
             step("restrict") { [self] in restrict(on: $0, done: $1) }
         }
         planForbiddenAttempts()
-        for attempt in Attempt.allCases where !restriction.forbids(attempt) {
+        for attempt in Attempt.allCases where restriction.spares(attempt) {
             require(attempt) { [self] in reconnect(on: $0, done: $1) }
         }
-        if restriction.closesAccount {
+        if restriction.endsDevice {
             step("lose all sockets") { [self] in $1(!subject.sockets.contains(where: \.isOpen)) }
         }
         planReadingLogs()
-        if !restriction.isDeletion { planLifting() }
+        if restriction.canBeLifted { planLifting() }
         step("leave") { [self] _, done in
             subject.hangUp()
             peer.hangUp()
@@ -84,6 +91,8 @@ final class Episode: @unchecked Sendable {
         case .disabled: .accountEnabled
         case .deleted: .accountDeleted
         case .erased: .accountErased
+        case .signedOutByItself, .signedOutByOtherDevice, .signedOutByOperator: .signedOut
+        case .signedOutByNewPassword, .signedOutByPasswordReset: .passwordReplaced
         }
     }
 
@@ -113,8 +122,18 @@ final class Episode: @unchecked Sendable {
         step("found a group") { [self] member, done in
             create(newGroup, on: member, done: done) { self.group = $0 }
         }
-        for attempt in [Attempt.writeToPeer, .writeToGroup, .beWrittenTo] {
+        for attempt in [Attempt.writeToPeer, .writeToGroup] {
             require(attempt) { [self] in reconnect(on: $0, done: $1) }
+        }
+        step("get an answer") { [self] member, done in
+            world.call(member) { [self] node, answer in
+                node.changes.submit(
+                    .message(message(.beWrittenTo)), by: peer.identity, answer: answer)
+            } done: { [self] outcome in
+                guard case .sent(let sent)? = outcome.value else { return done(false) }
+                seqToMark = sent.seq
+                done(true)
+            }
         }
     }
 
@@ -165,6 +184,20 @@ final class Episode: @unchecked Sendable {
         for attempt in [Attempt.beReadInDirect, .beReadInGroup] {
             step("read a log") { [self] member, done in
                 make(attempt, on: member) { done($0 != .unknown) }
+            }
+        }
+        // A deletion takes the subject's marks away.
+        guard restriction.endsDevice, !restriction.isDeletion else { return }
+        step("read the marks") { [self] member, done in
+            world.call(member) { [self] node, answer in
+                node.conversations.marks(
+                    of: direct, for: peer.identity, cursor: nil, limit: 5, answer: answer)
+            } done: { [self] outcome in
+                guard let marks = outcome.value?.items else { return done(false) }
+                if marks.contains(where: { $0.user == subject.user && $0.read == seqToMark }) {
+                    checker.sawLateMark(on: member.number)
+                }
+                done(true)
             }
         }
     }

@@ -11,7 +11,7 @@ final class Episodes: @unchecked Sendable {
     }
 
     func start() {
-        world.later(ms: UInt64(world.draw(160_000))) { [self] in
+        world.later(ms: UInt64(world.draw(60_000))) { [self] in
             guard world.isStormy, let restriction = world.pick(Restriction.allCases) else { return }
             let episode = Episode(number: played.count, restriction, world: world, script: script)
             played.append(episode)

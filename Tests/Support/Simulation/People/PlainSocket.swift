@@ -10,6 +10,7 @@ final class PlainSocket: @unchecked Sendable {
     private var lastArrival: UInt64 = 0
     private var isClosed = false
     let member: SimulatedMember
+    let relay: SimulatedRelay?
 
     /// Nil if the member has no process.
     init?(
@@ -19,6 +20,7 @@ final class PlainSocket: @unchecked Sendable {
         guard let host = relay?.host ?? member.host else { return nil }
         world = member.world
         self.member = member
+        self.relay = relay
         self.host = host
         let way = ClientWay(world: world) { frame, _ in
             received(frame)
@@ -30,7 +32,7 @@ final class PlainSocket: @unchecked Sendable {
         keepAlive()
     }
 
-    var isOpen: Bool { !isClosed && member.host === host }
+    var isOpen: Bool { !isClosed && (relay?.host ?? member.host) === host }
 
     func transmit(_ body: ClientFrameBody?) {
         let frame = ClientFrame(id: body == nil ? nil : "request", body: body)

@@ -21,9 +21,7 @@ package struct RestrictionChecker {
 
     /// A node granted an attempt that began after the last change of ``isInForce``.
     package func passed(_ attempt: Attempt, on node: UInt16) {
-        guard forbids(attempt) else { return }
-        verdict.fail(
-            .restriction, "\(subject) is \(restriction), but node \(node) grants \(attempt)")
+        if forbids(attempt) { fail("node \(node) grants \(attempt)") }
     }
 
     /// A message leaves its client. Its socket may close before the answer, so the log must tell.
@@ -33,6 +31,16 @@ package struct RestrictionChecker {
 
     /// A node shows a message as stored.
     package func saw(_ cid: ClientMessageID, on node: UInt16) {
-        if let attempt = forbiddenMessages[cid] { passed(attempt, on: node) }
+        guard let attempt = forbiddenMessages[cid], isInForce else { return }
+        fail("node \(node) shows a later \(attempt) as stored")
+    }
+
+    /// A node shows a mark that the subject has sent only after the acknowledgement.
+    func sawLateMark(on node: UInt16) {
+        if isInForce { fail("node \(node) shows a later mark as stored") }
+    }
+
+    private func fail(_ finding: String) {
+        verdict.fail(.restriction, "\(subject) is \(restriction), but \(finding)")
     }
 }
