@@ -25,6 +25,7 @@ from cluster import NODES, Cluster, can_mount
 from faults import KINDS, Faults
 from history import History, describe
 from network import Namespaces, Proxies
+from withdrawals import Withdrawals
 from zone_network import ZoneNetwork
 from zone_trial import ZoneTrial
 
@@ -116,6 +117,7 @@ class Run:
         self.history = History()
         self.load = Load({n.number: n.url for n in self.cluster.nodes}, self.history, options.seed, options.rate)
         self.faults = Faults(self, self.random)
+        self.withdrawals = Withdrawals(self.cluster, self.load, options.seed)
         self.zones = ZoneTrial(self) if options.zones else None
         self.done = []  # (kind, seconds, gap of all, gap of one)
         self.began = time.monotonic()
@@ -164,11 +166,12 @@ class Run:
         while kinds and time.monotonic() < end:
             deck = deck or self.random.sample(kinds, len(kinds))
             kind = deck.pop()
-            start = time.monotonic()
-            words = await getattr(self.faults, kind)()
-            healed = time.monotonic()
-            await self.whole(f"{kind}: {words}")
-            now = time.monotonic()
+            async with self.withdrawals.meanwhile():
+                start = time.monotonic()
+                words = await getattr(self.faults, kind)()
+                healed = time.monotonic()
+                await self.whole(f"{kind}: {words}")
+                now = time.monotonic()
             gaps = self.history.gaps(start, now)
             self.done.append((kind, now - start, *gaps))
             self.say(
@@ -178,6 +181,7 @@ class Run:
             if slowest and slowest.acknowledged - slowest.invoked > self.options.slow:
                 self.say(f"         slowest: {describe(slowest)}, {slowest.invoked - start:.2f} s after the fault began")
             await asyncio.sleep(self.options.calm)
+        await self.withdrawals.at_stopped_node()
 
     async def upgrade(self):
         """All nodes stop, and come back as another release."""
@@ -203,6 +207,8 @@ class Run:
         self.history.check_order()
         if self.zones:
             await self.zones.check()
+        else:
+            await self.withdrawals.check()
         end = time.monotonic() + 20
         while late := [item for item in self.load.listeners if any(item.have[c] != heads[c] for c in item.have)]:
             if time.monotonic() > end:
@@ -276,6 +282,8 @@ class Run:
         for kind in dict.fromkeys(kind for kind, *_ in self.done):
             rows = [row for row in self.done if row[0] == kind]
             say(f"{kind:<12}{len(rows):>6}{sum(r[1] for r in rows):>9.0f}{max(r[2] for r in rows):>11.2f} s{max(r[3] for r in rows):>19.2f} s")
+        if not self.zones:
+            say("\n" + self.withdrawals.ledger.table())
         say("\n" + ", ".join(f"{what}: {count}" for what, count in sorted(self.history.counts.items())))
 
 

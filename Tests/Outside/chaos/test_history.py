@@ -4,6 +4,7 @@
 import unittest
 
 from history import History, Violation
+from withdrawals import KINDS, Ledger, Withdrawal
 
 GROUP = "group"
 
@@ -97,6 +98,49 @@ class CheckerTests(unittest.TestCase):
         self.history.begin("other", 0)
         self.history.acknowledgements = {GROUP: [10.0, 11.0], "other": [10.5]}
         self.assertEqual(self.history.gaps(9.0, 12.0), (1.0, 1.5))
+
+
+class WithdrawalTests(unittest.TestCase):
+    def setUp(self):
+        """A run that holds: one withdrawal of each kind, in a conversation named after it."""
+        self.ledger = Ledger(History())
+        self.ledger.withdrawals = [
+            Withdrawal(kind, kind, node=1, stopped=2, is_answered=True, before={"early": 2}, after={"late": 2})
+            for kind in KINDS]
+        self.stored = {kind: {"early"} for kind in KINDS}
+
+    def assert_found(self, words):
+        with self.assertRaisesRegex(Violation, words):
+            self.ledger.check(self.stored)
+
+    def test_what_was_sent_before_the_answer_may_be_stored(self):
+        self.ledger.check(self.stored)
+
+    def test_what_was_sent_after_the_answer_is_found(self):
+        for kind in KINDS:
+            self.setUp()
+            self.stored[kind].add("late")
+            self.assert_found(f"{kind} at node 1, then late")
+
+    def test_an_unanswered_withdrawal_forbids_nothing(self):
+        self.ledger.withdrawals.append(Withdrawal("block", GROUP, node=1, after={"late": 2}))
+        self.ledger.check(self.stored | {GROUP: {"late"}})
+
+    def test_a_read_that_shows_nothing_does_not_pass(self):
+        self.stored["removal"].clear()
+        self.assert_found("removal lacks")
+
+    def test_a_kind_that_was_never_answered_does_not_pass(self):
+        self.ledger.withdrawals[0].is_answered = False
+        self.assert_found("nothing was sent .* sign-out$")
+
+    def test_a_kind_that_met_no_lagging_node_does_not_pass(self):
+        self.ledger.withdrawals[0].after = {"late": 3}
+        self.assert_found("nothing was sent .* sign-out$")
+
+    def test_only_messages_after_an_answer_are_counted(self):
+        self.ledger.withdrawals.append(Withdrawal("block", GROUP, node=1, after={"late": 2}))
+        self.assertEqual(self.ledger.table().splitlines()[-1].split(), ["block", "2", "1", "1"])
 
 
 if __name__ == "__main__":
