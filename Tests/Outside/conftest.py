@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from chromium import launch
 from go_between import GoBetween
+from joiners import Joiners
 from nodes import Nodes
 from people import Site
 from playwright.sync_api import Browser, expect, sync_playwright
@@ -127,6 +128,14 @@ def members_invite(operator: Caller) -> Iterator[None]:
     operator.change("PATCH", "/admin/settings", {"membersMayInvite": True})
     yield
     operator.change("PATCH", "/admin/settings", {"membersMayInvite": False})
+
+
+@pytest.fixture
+def joiners(own_folder: Path) -> Iterator[Joiners]:
+    """Machines of the test's own that become a cluster by invitations."""
+    made = Joiners(own_folder)
+    yield made
+    made.close()
 
 
 @pytest.fixture

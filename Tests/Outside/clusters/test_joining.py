@@ -13,7 +13,7 @@ import subprocess
 import time
 
 import pytest
-from joiners import Joiners, invite
+from joiners import invite
 from keeping import Chat, admin, await_log, back_up, files_in, grep, magpie
 from machine import Machine
 from people import Site
@@ -21,13 +21,6 @@ from servers import free_port, wait_until
 from zones import meanwhile, send
 
 OWN_KEY = "own-key.magpie"
-
-
-@pytest.fixture
-def joiners(own_folder):
-    made = Joiners(own_folder)
-    yield made
-    made.close()
 
 
 def voters(node):
@@ -169,7 +162,6 @@ def test_the_first_node_can_be_lost_and_replaced_and_stays_out(joiners):
 def test_a_removed_node_neither_connects_nor_lets_another_in(joiners):
     first, _, _, fourth = joiners.grow(joiners.server(), 4)
     command, _ = invite(fourth)
-    token = shutil.copy(fourth.data / "operator-token", joiners.folder)
     fourth.stop()
     admin(first, "remove-node", "--node", "4", "--yes")
     wait_until(lambda: numbers(first) == [1, 2, 3], "node 4 is gone", 60)
@@ -181,9 +173,8 @@ def test_a_removed_node_neither_connects_nor_lets_another_in(joiners):
     assert "not the node that made" in stranger.refusal([command[0], first.peer, command[2]])
     assert numbers(first) == [1, 2, 3]
 
-    # Its operator token makes a record, but no code, and reads no key letter by letter.
-    with open(token) as file:
-        answer = first.site.call("POST", "/admin/node-invites?lifeMs=60000", token=file.read()[:-1])
+    # The operator's token makes a record, but no code, and reads no key letter by letter.
+    answer = first.operator.call("POST", "/admin/node-invites?lifeMs=60000")
     assert set(answer.json()["invitations"][0]) == {"name", "issuer", "expiresAtMs"}
     found = first.operator.call("POST", "/admin/erasure/search", b"BEGIN PRIVATE KEY")
     assert found.status == 200 and "node.pem" not in found.body.decode()

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from conftest import StartNodes
-from halfway import Kill, damaged, digest, interrupt, killing, stop
+from halfway import Kill, damaged, digest, interrupt, killing
 from keeping import Chat, admin, await_log, magpie
 from machine import Machine
 from nodes import Node
@@ -269,15 +269,16 @@ def test_a_new_key_is_made_after_a_kill(start_nodes: StartNodes, kill: Kill) -> 
 
 
 def test_removing_a_node_keeps_the_only_sound_copy(start_nodes: StartNodes) -> None:
-    """The others' copies of a file are damaged. The removed node's directory still has it."""
+    """The others' copies of a file are damaged. They fetch it before the removed node deletes it."""
     nodes = first, second, third = start_nodes(backups="off").all
-    _, content = chat_with_file(nodes)
+    chat, content = chat_with_file(nodes)
     for node in (first, second):
         rot(node, content)
     admin(first, "remove-node", "--node", "3", "--yes")
     wait_until(lambda: 3 not in members(first), "node 3 is gone", 120)
-    stop(third)
-    assert third.holds(content)
+    assert third.process and third.process.wait(60) == 0
+    assert not third.holds(content)
+    assert content in chat.check(first.site).values()
 
 
 @pytest.mark.parametrize("kill", [Kill.COMMAND_BEFORE_ANSWER, Kill.SERVER_BEFORE_ANSWER])

@@ -12,14 +12,18 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import StartNodes
+from conftest import Keep, StartNodes
 from everything import Story
+from joiners import JoinedNode, Joiners
 from keeping import Chat, admin
 from logged import kinds, logged_commands
 from nodes import Node, Nodes
 from provider import CLIENT, SECRET, Provider
 from push_service import PushService
+from rooms import Member
 from servers import BINARIES, wait_until
+from swift_user import SwiftUser
+from tabs import Tabs, is_listed
 from test_zones import BUILDS
 from zones import meanwhile, send
 
@@ -35,6 +39,8 @@ OBSOLETE = {
     "people.indexMentions",
     "people.moveMentionCursor",
 }
+# No node proposes these while one runs 0.5.0.
+NEWER = {"addDeviceSecret", "setNodeSettings"}
 # It comes after weeks of inner time, which no leap of the clock shortens.
 TOO_LATE = {"people.server.expireReportCopies"}
 # A split drops its own steps from the log, so the story waits for the new shard instead.
@@ -65,7 +71,7 @@ class Coverage:
     def __init__(self, node: Node) -> None:
         self._data = node.data
         self._earlier = logged_commands(node.data)
-        self._missing = kinds() - OBSOLETE - TOO_LATE - UNLOGGED
+        self._missing = kinds() - OBSOLETE - NEWER - TOO_LATE - UNLOGGED
 
     def missing(self) -> set[str]:
         """Reads the log again. Call it often, since the log drops old entries."""
@@ -158,3 +164,69 @@ def test_a_cluster_upgrades_under_every_kind_of_command(
             chat.check(node.site)
         for node in (first, second):
             assert_same_rows(node, third)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not RELEASED.exists(), reason=f"there is no {RELEASED}")
+def test_a_cluster_upgrades_after_joins_and_its_people_stay_signed_in(
+    joiners: Joiners, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with monkeypatch.context() as released:
+        released.setattr("joiners.BINARIES", RELEASED.parent)
+        nodes: list[JoinedNode] = joiners.grow(joiners.server(), 4)
+    first, *_, last = nodes
+    chat = Chat(first.site)
+    for node in nodes:
+        node.stop()
+        node.restart()
+        for each in nodes:
+            each.await_acquainted()
+            send(chat, each)
+
+    old = chat.ada.token
+    chat.ada.token = chat.ada.change("POST", "/v1/sessions/current/refresh")["token"]
+    assert first.site.call("GET", "/v1/me", token=old).status == 200
+    admin(first, "remove-node", "--node", "4", "--yes")
+    assert last.process and last.process.wait(60) == 0
+    for node in nodes[:3]:
+        assert node.site.call("GET", "/v1/me", token=old).status == 401
+        send(chat, node)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not RELEASED.exists(), reason=f"there is no {RELEASED}")
+def test_a_cluster_upgrades_and_its_clients_exchange_their_tokens(
+    start_nodes: StartNodes, tabs: Tabs, keep: Keep, own_folder: Path
+) -> None:
+    nodes = start_nodes(begin=False, backups="off")
+    for node in nodes.all:
+        node.program = RELEASED
+    nodes.start()
+    first, _, third = nodes.all
+    page = tabs.sign_in(Member(first.site))
+    assert "mgp_" not in page.evaluate("JSON.stringify(localStorage)")
+    page.goto("about:blank")
+    person = Member(first.site)
+    program, room = SwiftUser(person, [first.site.url], own_folder), person.group()
+    keep(program)
+    program.await_events("connected")
+    for node in nodes.all:
+        upgrade(node, nodes)
+    page.goto(first.site.url)
+    wait_until(lambda: "mgp_" in page.evaluate("JSON.stringify(localStorage)"), "the exchange", 90)
+
+    def exchanges() -> int:
+        return sum(kind == "addDeviceSecret" for *_, kind in logged_commands(first.data))
+
+    wait_until(lambda: exchanges() == 2, "the program's exchange", 90)
+    page.goto("about:blank")
+    admin(first, "remove-node", "--node", "3", "--yes")
+    assert third.process and third.process.wait(60) == 0
+    page.goto(first.site.url)
+    is_listed(page)
+    page.goto("about:blank")
+    assert person.status("GET", "/v1/me") == 401
+    connections = len(program.events("connected"))
+    first.restart()
+    program.await_events("connected", connections + 1)
+    program.do("send", conversation=room, text="still signed in")

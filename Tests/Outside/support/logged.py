@@ -9,12 +9,13 @@ from pathlib import Path
 from servers import BINARIES
 
 # The names of a family in the order of their numbers, which begin at 1. These are the commands of
-# level 4.
+# level 4, and the two of level 5 that every cluster logs.
 FAMILIES = {
     "": """createAccount openDevice revokeDevice updateProfile createDirect createGroup send edit
         erase changeMembers setTitle mark touchFeed clearWork registerBlob setLastSeen setMap setKey
         useDevice setRule retireBlob annotate people setFate held push setGroupProfile retention
-        imported encryption setLastSeenBatch program withBots split markPart""",
+        imported encryption setLastSeenBatch program withBots split markPart addDeviceSecret
+        setNodeSettings""",
     "people": """admit account relate join setOwn eraseMessages server leave nameOwner eraseReported
         indexMentions moveMentionCursor delete purge secondFactor""",
     "people.account": """setPassword signOut setDisabled setOperator setWriters setAdders delete

@@ -135,8 +135,16 @@ class LiveSocket:
 
     def ask(self, frame: dict[str, Any], seconds: float = 30) -> dict[str, Any]:
         """Sends a frame and waits for its answer."""
+        return self.answer(self.post(frame), seconds)
+
+    def post(self, frame: dict[str, Any]) -> str:
+        """Sends a frame without waiting; returns its id."""
         number = secrets.token_hex(4)
         self._socket.send(json.dumps({"id": number, **frame}))
+        return number
+
+    def answer(self, number: str, seconds: float = 30) -> dict[str, Any]:
+        """Waits for the answer to the frame that was posted last."""
         while (answer := self._receive(seconds)).get("id") != number:
             self._pushed.append(answer)
         return answer
