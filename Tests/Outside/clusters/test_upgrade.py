@@ -222,6 +222,8 @@ def test_a_cluster_upgrades_and_its_clients_exchange_their_tokens(
     page.goto("about:blank")
     admin(first, "remove-node", "--node", "3", "--yes")
     assert third.process and third.process.wait(60) == 0
+    # The page remembers the address of the removed node.
+    tabs.expected += ["ERR_CONNECTION_REFUSED"]
     page.goto(first.site.url)
     is_listed(page)
     page.goto("about:blank")
