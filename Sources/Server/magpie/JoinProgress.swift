@@ -21,8 +21,7 @@ struct JoinProgress: Sendable {
         var (shown, access): (String?, OperatorAccess?)
         for round in 0... {
             try await ContinuousClock().sleep(for: .milliseconds(round < 10 ? 500 : 2_000))
-            // The token changes once the node has caught up with a cluster that has a newer key.
-            if access?.token == nil || access?.token != access?.server?.token,
+            if access?.token == nil,
                 let server = RunningServer.all().first(where: { $0.directory == path })
             {
                 access = await OperatorAccess(to: server)

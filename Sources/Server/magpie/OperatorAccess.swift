@@ -15,7 +15,9 @@ import WireProtocol
 struct OperatorAccess: Sendable {
     /// `http://127.0.0.1:8080`, without a path.
     let url: String
-    let token: String?
+    private(set) var token: String?
+    /// The file that the command was told to take the token from.
+    private var tokenFile: String?
     /// The operator's own server, if `/proc` has shown that it listens there.
     let server: RunningServer?
 
@@ -53,6 +55,16 @@ struct OperatorAccess: Sendable {
         /// Finds the server and its token.
         func find() async throws -> OperatorAccess {
             let token = try givenToken()
+            var access = try await find(with: token)
+            if token != nil { access.tokenFile = tokenPath }
+            return access
+        }
+
+        private var tokenPath: String? {
+            tokenFile ?? directory.map { "\($0)/\(RunningServer.tokenFile)" }
+        }
+
+        private func find(with token: String?) async throws -> OperatorAccess {
             let servers = RunningServer.all()
             if let url {
                 return try OperatorAccess(url: url, token: token, servers: servers)
@@ -83,8 +95,7 @@ struct OperatorAccess: Sendable {
 
         /// The token of the file or directory that the command was told.
         private func givenToken() throws -> String? {
-            guard let path = tokenFile ?? directory.map({ "\($0)/\(RunningServer.tokenFile)" })
-            else { return nil }
+            guard let path = tokenPath else { return nil }
             guard let text = try? String(contentsOfFile: path, encoding: .utf8) else {
                 let isThere = FileManager.default.fileExists(atPath: path)
                 // A directory of an older release has none, and its server wants none.
@@ -157,7 +168,27 @@ struct OperatorAccess: Sendable {
 
     /// The same for a `GET` of another path.
     func ask(_ path: String) async throws -> Data {
-        try accepted(await call(path, method: "GET", body: nil, seconds: Fetch.usualSeconds))
+        try accepted(await call(path, method: "GET", bytes: nil, seconds: Fetch.usualSeconds))
+    }
+
+    /// The token changes when a node is removed, perhaps between reading its file and asking.
+    private func call(_ path: String, method: String, bytes: [UInt8]?, seconds: Int64) async throws
+        -> (status: Int, body: Data)
+    {
+        let body = bytes.map { HTTPClientRequest.Body.bytes(ByteBuffer(bytes: $0)) }
+        let answer = try await call(path, method: method, body: body, seconds: seconds)
+        guard answer.status == 401, token != nil else { return answer }
+        // The server writes the file a moment after it has taken the new key.
+        for _ in 0..<5 {
+            var renewed = self
+            let text = tokenFile.map { (try? String(contentsOfFile: $0, encoding: .utf8)) ?? "" }
+            renewed.token = text.map(RunningServer.token(in:)) ?? server?.token
+            if renewed.token != nil, renewed.token != token {
+                return try await renewed.call(path, method: method, body: body, seconds: seconds)
+            }
+            try await ContinuousClock().sleep(for: .milliseconds(100))
+        }
+        return answer
     }
 
     /// The body of a good answer; throws one line for any other.
@@ -186,13 +217,10 @@ struct OperatorAccess: Sendable {
         let (method, path, body) = request.call
         if let envelope = CallEnvelope(around: method, path, body: body ?? []) {
             let answer = try await call(
-                envelope.path, method: "POST", body: .bytes(ByteBuffer(bytes: envelope.body)),
-                seconds: seconds)
+                envelope.path, method: "POST", bytes: envelope.body, seconds: seconds)
             if answer.status != CallEnvelope.unknownStatus { return answer }
         }
-        return try await call(
-            path, method: method, body: body.map { .bytes(ByteBuffer(bytes: $0)) }, seconds: seconds
-        )
+        return try await call(path, method: method, bytes: body, seconds: seconds)
     }
 
     /// The same for any path and body; `take` gets that of a good answer as it comes.

@@ -134,7 +134,7 @@ def operator_of(node: Node) -> Caller:
 
 def members(node: Node) -> dict[int, Any]:
     """The nodes that a node knows, by number."""
-    return {each["node"]: each for each in operator_of(node).get("/admin/nodes")["nodes"]}
+    return {each["node"]: each for each in node.read("/admin/nodes")["nodes"]}
 
 
 def places(node: Node) -> dict[int, tuple[str, str, bool]]:
@@ -302,16 +302,17 @@ def test_a_node_is_removed_after_a_kill(start_nodes: StartNodes, kill: Kill) -> 
 
 @pytest.mark.slow
 def test_a_removed_node_that_starts_again_says_so(start_nodes: StartNodes) -> None:
-    """It does not ask to be left running."""
+    """It was killed while it left. It does not ask to be left running, and deletes nothing."""
     first, _, third = start_nodes(backups="off").all
     first.await_filled()
     admin(first, "remove-node", "--node", "3", "--yes")
-    wait_until(lambda: third.site.url not in admin(first, "nodes"), "node 3 is gone", 120)
+    await_log(third, "is leaving the cluster")
     third.kill()
+    wait_until(lambda: 3 not in members(first), "node 3 is gone", 120)
     third.log.write_text("")
     third.start()
     await_log(third, "was removed from the cluster: stop it")
-    assert "let it run" not in third.log.read_text()
+    assert "let it run" not in third.log.read_text() and (third.data / "tree").exists()
 
 
 def test_a_replaced_node_is_filled_from_the_sound_copy(start_nodes: StartNodes) -> None:

@@ -63,7 +63,7 @@ def await_plan(nodes):
     seen = {}
 
     def is_done():
-        seen.update(nodes[0].operator.get("/admin/plan"))
+        seen.update(nodes[0].read("/admin/plan"))
         holders = Counter(number for share in seen["files"] for number in share["nodes"])
         return not seen["steps"] and sorted(holders) == [node.number for node in nodes]
 

@@ -202,7 +202,7 @@ def test_a_cluster_upgrades_and_its_clients_exchange_their_tokens(
     for node in nodes.all:
         node.program = RELEASED
     nodes.start()
-    first, _, third = nodes.all
+    first, second, third = nodes.all
     page = tabs.sign_in(Member(first.site))
     assert "mgp_" not in page.evaluate("JSON.stringify(localStorage)")
     page.goto("about:blank")
@@ -229,6 +229,7 @@ def test_a_cluster_upgrades_and_its_clients_exchange_their_tokens(
     page.goto("about:blank")
     assert person.status("GET", "/v1/me") == 401
     connections = len(program.events("connected"))
-    first.restart()
+    for node in (first, second):
+        node.restart()
     program.await_events("connected", connections + 1)
     program.do("send", conversation=room, text="still signed in")

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any
 
 from people import Site
-from rooms import Caller
 from servers import BINARIES, await_acquainted, free_port, listens, wait_until
 
 FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
@@ -123,10 +122,22 @@ class Node:
         command = [str(BINARIES / "magpie"), "admin", *words, *access]
         return subprocess.run(command, capture_output=True, text=True, check=False, timeout=900)
 
+    def read(self, path: str) -> Any:
+        """What its operator is told there. The token may change meanwhile, when a node goes."""
+        answers = []
+
+        def is_let_in() -> bool:
+            token = (self.data / "operator-token").read_text().strip()
+            answers.append(self.site.call("GET", path, token=token))
+            return answers[-1].status != 401
+
+        wait_until(is_let_in, "the operator's token is taken")
+        assert answers[-1].status == 200, (path, answers[-1])
+        return answers[-1].json()
+
     def media(self) -> dict[str, int]:
         """The figures of its files in /status."""
-        operator = Caller(self.site, (self.data / "operator-token").read_text().strip())
-        return {name: int(value) for name, value in operator.get("/status")["media"].items()}
+        return {name: int(value) for name, value in self.read("/status")["media"].items()}
 
     def await_filled(self, seconds: float = 60) -> None:
         """Waits until it has every file."""

@@ -60,7 +60,7 @@ class ZoneNode(Node):
 
     def ask(self, topic: str) -> Any:
         """Its list of "nodes" or "shards"."""
-        return self.operator.get(f"/admin/{topic}")[topic]
+        return self.read(f"/admin/{topic}")[topic]
 
     def plan(self, *options: str) -> Any:
         """What `magpie admin plan` says there."""
