@@ -33,7 +33,8 @@ enum CodeRules {
     /// Everything wrong with one file.
     static func check(_ file: SourceFile) -> [Finding] {
         if file.isGenerated { return [] }
-        return imports(file) + sizes(file) + banned(file) + reasons(file) + documentation(file)
+        return imports(file) + sizes(file) + banned(file) + oldLevels(file) + reasons(file)
+            + documentation(file)
     }
 
     static func imports(_ file: SourceFile) -> [Finding] {
@@ -126,6 +127,23 @@ enum CodeRules {
         guard let word = words.first(where: { !modifiers.contains($0) && !$0.hasPrefix("@") })
         else { return false }
         return ["func", "init", "deinit", "subscript"].contains(word)
+    }
+
+    /// Only one folder may name a level below the last release's, or compare with one.
+    static func oldLevels(_ file: SourceFile) -> [Finding] {
+        guard file.target != nil, !file.path.hasPrefix(House.oldData) else { return [] }
+        let old = ["first", "second", "third"]
+        let marks =
+            ["<", "<=", ">", ">=", "==", "!="].flatMap { sign in
+                old.flatMap { [" \(sign) .\($0)", " \(sign) ShardLevel.\($0)"] }
+            } + ["Level.second", "Level.third", "ShardLevel(rawValue: 2", "ShardLevel(rawValue: 3"]
+        return file.code.enumerated().filter { _, line in
+            line.hasBytes(of: "evel") && marks.contains { line.hasBytes(of: $0) }
+        }.map { index, _ in
+            Finding(
+                path: file.path, line: index + 1,
+                message: "old levels belong in \(House.oldData): name the rule in OldRules")
+        }
     }
 
     static func banned(_ file: SourceFile) -> [Finding] {

@@ -1,5 +1,8 @@
 /// Which modules each target may import.
 enum House {
+    /// The rules of old levels, and the migrations of their rows.
+    static let oldData: String = "Sources/Chat/ChatEngine/OldData"
+
     /// The folders of `Sources`. A target imports only from its own group and from earlier ones, so
     /// the stores and their replication know nothing of the chat.
     static let groups: [String] = [

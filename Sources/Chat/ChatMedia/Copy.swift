@@ -74,7 +74,7 @@ final class Copy: @unchecked Sendable {
 
     /// Takes one more of the spare pieces after a prompt answer, and returns all after a slow one.
     private func adjustWindow(tookMs: Milliseconds) {
-        let isPrompt = tookMs < Self.promptMs && !site.cluster.map.isPlain
+        let isPrompt = tookMs < Self.promptMs
         site.sparePieces.withLock { spare in
             let change = isPrompt ? min(1, spare) : -borrowed
             (spare, borrowed) = (spare - change, borrowed + change)

@@ -39,7 +39,7 @@ final class Reclaimer: @unchecked Sendable {
     }
 
     private func begin() {
-        guard site.store.leadership.leads(ShardMap.meta), site.cluster.level >= .discreet else {
+        guard site.store.leadership.leads(ShardMap.meta) else {
             return rest()
         }
         // The review takes a file that is condemned for one that was so before the repair.

@@ -31,10 +31,10 @@ package struct ClusterKey: Equatable, Sendable {
     /// What the tokens of this ``generation`` are signed with.
     package var sessionBytes: [UInt8] { sessions?.bytes ?? bytes }
 
-    /// The next key. Below level 5 no token has a secret, so any new key signs everybody out.
-    package func next(_ bytes: [UInt8], signsOut: Bool, at level: ShardLevel) -> ClusterKey {
+    /// The next key. While no token `hasSecrets`, any new key signs everybody out.
+    package func next(_ bytes: [UInt8], signsOut: Bool, hasSecrets: Bool) -> ClusterKey {
         var key = ClusterKey(number: number + 1, bytes: bytes)
-        guard level >= .safe else { return key }
+        guard hasSecrets else { return key }
         let kept = signsOut ? key : self
         key.sessions = Sessions(number: kept.generation, bytes: kept.sessionBytes)
         return key

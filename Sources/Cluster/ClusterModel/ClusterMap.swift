@@ -42,7 +42,7 @@ package struct ClusterMap: Equatable, Sendable {
 
     /// The most nodes of a cluster, those that leave included.
     package static let nodesMax = 16
-    /// Releases before level 3 read no more.
+    /// The most nodes of a stored map without a layout.
     private static let plainNodesMax = 15
     private static let layoutMark: UInt8 = 1
     private static let joinsMark: UInt8 = 2
@@ -50,20 +50,20 @@ package struct ClusterMap: Equatable, Sendable {
     package var epoch: UInt64
     /// Ascending by number.
     package var nodes: [Node]
-    /// Nil while a fixed rule is enough. Sites are stored only together with a layout.
+    /// Nil in a map from the nodes' files, and in one that an earlier release has stored. Sites are
+    /// stored only together with a layout.
     package var layout: ShardLayout?
     /// In the order in which they were made.
     package var invitations: [NodeInvitation] = []
 
-    /// True once nodes join by invitation, which only level 4 knows.
+    /// True once nodes join by invitation.
     package var hasJoins: Bool {
         !invitations.isEmpty || nodes.contains { !$0.fingerprint.isEmpty || $0.isJoining }
     }
 
-    /// True for a map by which all nodes vote, and which older releases understand.
-    package var isPlain: Bool {
-        layout == nil && staying.count <= ShardLayout.votersMax
-            && nodes.allSatisfy { $0.site == Site() }
+    /// True if all nodes vote and none has a label. Then all nodes derive the same layout.
+    package var isUniform: Bool {
+        staying.count <= ShardLayout.votersMax && nodes.allSatisfy { $0.site == Site() }
     }
 
     /// Where a node stands; a stranger has no labels.

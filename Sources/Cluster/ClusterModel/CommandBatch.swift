@@ -31,7 +31,7 @@ package struct CommandBatch: Equatable, Sendable {
     package init(decoding buffer: UnsafeRawBufferPointer) throws(DecodeError) {
         var reader = ByteReader(buffer)
         let level = ShardLevel(rawValue: try reader.readByte())
-        guard level >= .first else { throw .invalid(offset: 0, what: "level") }
+        guard level.rawValue > 0 else { throw .invalid(offset: 0, what: "level") }
         let stampMs = try reader.readFixed(UInt64.self)
         let commands = try CommandList(from: &reader)
         try reader.expectEnd()

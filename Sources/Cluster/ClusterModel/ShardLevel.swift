@@ -7,19 +7,15 @@ package struct ShardLevel: RawRepresentable, Comparable, Sendable {
     /// The level of a number, which may be a later release's.
     package init(rawValue: UInt8) { self.rawValue = rawValue }
 
-    /// That of the first release.
-    package static let first = ShardLevel(rawValue: 1)
-    /// Rows keep nothing that was edited away or erased. They tell what stood when somebody left,
-    /// and who was only put into a conversation.
-    package static let discreet = ShardLevel(rawValue: 2)
-    /// The rules of release 0.4.0.
-    package static let careful = ShardLevel(rawValue: 3)
-    /// The rules of release 0.5.0.
-    package static let sturdy = ShardLevel(rawValue: 4)
-    /// The rules that came after release 0.5.0. They may still change.
-    package static let safe = ShardLevel(rawValue: 5)
-    /// The highest that this program knows.
-    package static let newest = safe
+    /// That of rows to which no batch has given a level.
+    package static let first: ShardLevel = ShardLevel(rawValue: 1)
+    /// The level of the last release. Lower ones are replayed, but never written or served.
+    package static let previous: ShardLevel = ShardLevel(rawValue: 4)
+    /// The level of this program. Its rules may change until it is released.
+    package static let newest: ShardLevel = ShardLevel(rawValue: 5)
+
+    /// The lowest level that a program with this one writes, and takes from its peers.
+    package var floor: ShardLevel { min(self, .previous) }
 
     /// An older one is lower.
     package static func < (one: Self, other: Self) -> Bool { one.rawValue < other.rawValue }

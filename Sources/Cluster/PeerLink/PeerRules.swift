@@ -68,6 +68,7 @@ enum PeerRules {
     }
 
     private static func clusterRefusal(of hello: PeerHello, own: PeerHello) -> PeerRefusal? {
+        if hello.level < own.levelMin { return versionRefusal }
         if hello.clusterName != own.clusterName {
             return PeerRefusal(
                 code: .clusterName,
@@ -86,8 +87,8 @@ enum PeerRules {
         return nil
     }
 
-    /// The refusal of a node that speaks another version. Older ones have other words for it, so
-    /// this is also what people read here when such a one refuses this node.
+    /// The refusal of a node whose release is too far from this one. The other node may have other
+    /// words for it, so this is also what people read here when such a one refuses this node.
     static let versionRefusal = PeerRefusal(
         code: .version,
         text: "these two nodes run releases that don't form a cluster together: "

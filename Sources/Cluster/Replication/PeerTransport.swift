@@ -13,6 +13,8 @@ package struct PeerHello: Equatable, Sendable {
     package var clusterName: String
     /// The highest level of shards that its program knows, from 1.
     package var level: UInt8
+    /// The lowest that it takes from a peer. It is not sent.
+    package var levelMin: UInt8 = 1
 
     package init(
         node: NodeNumber, incarnation: UInt64, cluster: [UInt8], clusterName: String,

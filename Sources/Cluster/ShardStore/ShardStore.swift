@@ -147,7 +147,7 @@ package final class ShardStore: Sendable {
             lane: lanes.exports, firstExport: firstExport,
             pin: { [applyBox] in applyBox.putCompletion(.pin($0, answer: $1)) },
             send: { [cluster] in _ = cluster.send($0, to: $1) },
-            takesStream: { [cluster] in cluster.shares(.careful, with: $0) }, failed: failed)
+            failed: failed)
         let fetcher = SnapshotFetcher(
             tree: files.tree, owners: owners, keyspaces: options.tree.keyspaces, clock: clock,
             lane: lanes.rebuild,
@@ -357,22 +357,14 @@ package final class ShardStore: Sendable {
         let gossip = Gossip(
             load: load, isReady: isReady && !cluster.isClockOff, groupsLed: leadership.count,
             wallMs: clock.wallMilliseconds(), mapEpoch: cluster.epoch,
-            health: cluster.health[cluster.node], backupDuty: backupDuty)
-        cluster.tellAll(gossip)
+            health: cluster.health[cluster.node] ?? Health(), backupDuty: backupDuty)
+        cluster.tellAll(.gossip(gossip))
     }
 
     /// Makes a cut of everything applied, unless the tree has as many on their way as it may.
     /// Belongs to the apply lane.
     @discardableResult
     package func cut() -> Bool { parts.withLock { $0?.apply }?.cut() ?? false }
-
-    /// Notes that a shard here has reached a level. Release 0.4.0 refuses a directory whose tables
-    /// say level 4, so only from then on may they take a format that it cannot read.
-    package func reached(_ level: ShardLevel, isInTables: Bool) {
-        cluster.reached(level)
-        guard level >= .sturdy else { return }
-        if isInTables { tree.allowZstd() } else { applyBox.putCompletion(.allowZstd) }
-    }
 
     /// Has what was erased so far leave log and tables now, instead of within hours.
     package func purge() { applyBox.putCompletion(.purge) }

@@ -191,7 +191,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     private func note(_ level: ShardLevel) {
         guard level > self.level else { return }
         self.level = level
-        store.reached(level, isInTables: false)
+        store.cluster.reached(level)
     }
 
     /// Writes what was applied through to the newest pages that are in memory.

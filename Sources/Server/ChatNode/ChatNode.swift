@@ -76,6 +76,8 @@ package final class ChatNode: Sendable {
     private let lanes: NodeLanes
     private let feeds: FeedWorker
     private let participation: Participation
+    /// Starts the jobs that go through the rows, which must not meet old rules.
+    private let startPasses: @Sendable () -> Void
 
     /// Rows and log.
     package var store: ShardStore { storage.store }
@@ -117,6 +119,12 @@ package final class ChatNode: Sendable {
         feeds = parts.feeds
         flow = parts.switchboard.flow
         participation = parts.participation
+        startPasses = {
+            [pass = parts.retention, migrations = parts.migrations, accounts = parts.accounts] in
+            pass.start()
+            migrations.start()
+            accounts.start()
+        }
 
         flow.subscribers.search = { [searches = parts.searches] in
             searches.answer($0, $1, for: $2, by: $3, $4)
@@ -175,10 +183,7 @@ package final class ChatNode: Sendable {
         every(.seconds(60)) { [backups] in backups.dropIdlePins() }
         every(.seconds(60)) { [copies = parts.reportCopies] in copies.expire() }
         every(.seconds(1)) { [splits] in splits.tick() }
-        parts.retention.start()
-        parts.earlierMentions.start()
         upkeep.watchDisk()
-        parts.accounts.start()
         if shards.isAlone { return }
         every(.seconds(1)) { [participation, placements, settings, work = parts.work] in
             settings.tick()
@@ -196,8 +201,8 @@ package final class ChatNode: Sendable {
         }
     }
 
-    /// The node serves once its rows hold everything that was acknowledged before it started, and
-    /// its settings hold on the other nodes.
+    /// The node serves once its rows hold everything that was acknowledged before it started, go by
+    /// today's rules, and its settings hold on the other nodes.
     private func awaitReadiness() {
         if meters.isHeldBack { return awaitReadinessSoon() }
         let isAsked = store.confirm(slots: nil) { [weak self] error in
@@ -206,15 +211,29 @@ package final class ChatNode: Sendable {
                 hooks.incident("not ready: \(reports.whatIsAwaited ?? "nothing")")
                 return awaitReadiness()
             }
+            guard raiseOldShards() else { return awaitReadinessSoon() }
             settings.tell { [weak self] in self?.becomeReady() }
         }
         if !isAsked { awaitReadinessSoon() }
+    }
+
+    /// Gives an empty batch to each old shard that is led here. True if none is left to wait for.
+    private func raiseOldShards() -> Bool {
+        let down = store.downShards.map(\.shard)
+        let held = shards.map.all.filter { shards.isLocal($0) && !down.contains($0) }
+        let floor = configuration.newestLevel.floor
+        guard
+            case .success(let old) = shards.attempt({ try $0.unraised(among: held, below: floor) })
+        else { return false }
+        old.forEach(store.beat)
+        return old.isEmpty
     }
 
     private func becomeReady() {
         if shards.isStopping { return }
         meters.isCaughtUp.store(true, ordering: .releasing)
         feeds.start()
+        startPasses()
         hooks.ready()
     }
 

@@ -96,7 +96,7 @@ final class NodeBuilder {
             names: names, attachments: attachments, limits: limits, random: random),
         attachments: attachments, names: names)
     private lazy var conversations = Conversations(shards: shards)
-    lazy var earlierMentions = EarlierMentions(shards: shards)
+    lazy var migrations = Migrations(shards: shards)
     lazy var searches = Searches(
         shards: shards, indexer: storage.indexer, touches: storage.touches, names: names,
         work: quotas.work, lanes: lanes.searchers)

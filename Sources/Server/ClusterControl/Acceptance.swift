@@ -49,7 +49,7 @@ package final class Acceptance: Sendable {
     /// layout, so it cannot tell which of them vote, and two may be enough.
     private func couldServe(_ peers: [NodeNumber]) -> Bool {
         let map = cluster.map
-        if map.isPlain { return peers.count * 2 > map.nodes.count }
+        if map.isUniform { return peers.count * 2 > map.nodes.count }
         let voters = cluster.voters
         // After a recovery the other nodes count as joining, and any may have been the sole voter.
         let isJoinerAmong = map.nodes.contains { $0.isJoining && peers.contains($0.number) }

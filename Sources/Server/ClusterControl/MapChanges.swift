@@ -32,9 +32,6 @@ package struct MapChanges: Sendable {
         map.epoch += 1
         map.nodes.sort { $0.number < $1.number }
         map.invitations = map.invitations.filter { map.staying.contains($0.issuer) }
-        guard !map.hasJoins || shards.level.takesJoins else { throw ServiceError.olderNodes }
-        if map.isPlain { return map }
-        guard shards.level.hasZones else { throw ServiceError.olderNodes }
         map.layout = map.layout ?? present
         map.layout = try map.replanned(
             shards: store.reports.get(), count: shards.map.nextShard, isPresent: isPresent)
@@ -60,7 +57,7 @@ package struct MapChanges: Sendable {
         do {
             let map = try preview(change)
             try check(map)
-            let key = isParting && shards.level.hasKeyChanges ? [secrets.parting] : []
+            let key = isParting ? [secrets.parting] : []
             shards.propose(inTurn: key + [.setMap(map)], orRefuse: answer) { answer(.success(map)) }
         } catch {
             shards.refuse(answer, error as? ServiceError ?? ServiceError(.internal, "\(error)"))
@@ -75,8 +72,9 @@ package struct MapChanges: Sendable {
         if alive > voters.count / 2 { return }
         throw ServiceError(
             .conflict,
-            "\(circumstance) only \(alive) of \(voters.count) \(map.isPlain ? "nodes" : "voters") "
-                + "are there, no majority: bring the others back first")
+            "\(circumstance) only \(alive) of \(voters.count) "
+                + "\(map.isUniform ? "nodes" : "voters") are there, no majority: bring the "
+                + "others back first")
     }
 
     /// Throws while a shard is down, and names it.
@@ -100,6 +98,13 @@ extension ClusterMap {
         // A node that is away and never got its vote has no claim to it.
         let voting = Set(shards.flatMap(\.voters))
         map.layout?.voters.removeAll { !isPresent($0) && !voting.contains($0) }
+        // Among nodes that stand alike, a new voter gets its share of the leaders at once.
+        let hasNewVoter = nodes.contains {
+            $0.isCandidate && layout?.voters.contains($0.number) == false
+        }
+        if isUniform, hasNewVoter, let layout, layout.policy.hasLearners {
+            map.layout?.leaders = layout.leaders.map { $0.isPinned ? $0 : .init(node: 0) }
+        }
         let planner = Planner(map, absent: Set(staying.filter { !isPresent($0) }))
         if let objection = planner.objection { throw ServiceError(.invalidArgument, objection) }
         return planner.layout(shards: Int(count))

@@ -108,8 +108,8 @@ package final class Membership: Sendable {
                 throw ServiceError(
                     .conflict,
                     "node \(leaving.number) is still leaving: wait until it is gone, or keep it "
-                        + "with 'magpie admin remove-node --node \(leaving.number) --cancel'"
-                        + (map.isPlain ? "" : "; 'magpie admin plan' shows what it waits for"))
+                        + "with 'magpie admin remove-node --node \(leaving.number) --cancel'; "
+                        + "'magpie admin plan' shows what it waits for")
             }
             guard map.staying != [number] else {
                 throw ServiceError(.invalidArgument, "the last node cannot be removed")

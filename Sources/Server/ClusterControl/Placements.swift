@@ -48,9 +48,9 @@ package final class Placements: Sendable {
         changeLayout(answer) { change.apply(to: &$0) }
     }
 
-    /// Has a voter lead a shard from now on. Beside older releases that lasts only for a moment.
+    /// Has a voter lead a shard from now on.
     package func transfer(shard: UInt32, to node: NodeNumber, answer: @escaping Answer<Void>) {
-        guard !cluster.isAlone, shards.level.hasZones else {
+        if cluster.isAlone {
             if !store.transfer(shard, to: node, answer: answer) {
                 shards.refuse(answer, .overloaded)
             }
@@ -133,7 +133,7 @@ package final class Placements: Sendable {
         let isMeasuring = mayMeasure && splits.beginSizeCheck()
         // Any node stores its file's labels, since the leader's file may have none. After a restore
         // that waits until most voters are back: the files may still need correcting.
-        if !map.isPlain, map.layout == nil { changeLayout({ _ in }) { _ in } }
+        if !map.isUniform, map.layout == nil { changeLayout({ _ in }) { _ in } }
         guard view.isLeader else { return }
         if isMeasuring { view.largeShard = splits.largeShard }
         let due = next.plan(view).steps.filter { $0.order != nil }

@@ -75,7 +75,6 @@ package final class Splits: Sendable {
     private func reserve(
         _ answer: @escaping Answer<Split>, _ plan: @escaping @Sendable (ShardMap) throws -> Split
     ) {
-        guard shards.level.splitsShards else { return shards.refuse(answer, .olderNodes) }
         // A split that waits for a shard would block all others.
         if let shard = store.downShards.first {
             return shards.refuse(
@@ -161,7 +160,7 @@ package final class Splits: Sendable {
 
     /// The node calls it each second.
     package func tick() {
-        guard shards.isCaughtUp, shards.level.splitsShards, shards.leads(ShardMap.meta),
+        guard shards.isCaughtUp, shards.leads(ShardMap.meta),
             !isWorking.exchange(true, ordering: .acquiring)
         else { return }
         advance(cutsLeft: Self.cutsMax)
@@ -206,7 +205,7 @@ package final class Splits: Sendable {
 
     /// Whether shards split by their size at present.
     var followsSizes: Bool {
-        !shards.isAlone && shards.level.splitsShards && !store.cluster.layout.policy.isPaused
+        !shards.isAlone && !store.cluster.layout.policy.isPaused
             && shards.map.nextShard <= ShardMap.dataShardsMax
     }
 

@@ -58,7 +58,7 @@ package struct NodeConfiguration: Sendable {
     /// Changes that a shard's search index holds in memory before it makes them durable. With many
     /// shards each holds fewer.
     package var searchTailEventsMax = 8_192
-    /// By which rules it can go; tests lower it to that of an older program.
+    /// By which rules it can go; tests lower it to write the data of an earlier release.
     package var newestLevel = ShardLevel.newest
     /// The clockwork of consensus: heartbeats every two ticks, elections after 12 to 24 without.
     package var tick = Duration.milliseconds(50)

@@ -43,7 +43,6 @@ extension Tree {
     /// One table per keyspace that has rows. Nil when the tree closed meanwhile.
     private func flush(_ frozen: FrozenMemtable, _ view: View) throws(TableError) -> [TableHandle]?
     {
-        let usesZstd = store.usesZstd || state.withLock { frozen.lastSequence >= $0.zstdSequence }
         var tables: [TableHandle] = []
         func pause() { flushPacer.giveWay { flushUrgency } }
         for (place, part) in frozen.memtable.parts.enumerated() {
@@ -57,7 +56,7 @@ extension Tree {
             let tombstones = own?.newestTombstones.filter { older.mayHold($0) }
             let output = TableOutput(
                 store, options.keyspaces[place], tombstones: tombstones ?? [],
-                usesZstd: usesZstd && shape.isLowest(0))
+                usesZstd: store.usesZstd && shape.isLowest(0))
             var cursor = MergeCursor(capacity: 1, at: InternalKey.sequenceMax)
             cursor.add(MergeSource(part, at: InternalKey.sequenceMax))
             var rewriter = Rewriter(
@@ -173,7 +172,6 @@ extension Tree {
                 in: &state)
             if let frozen {
                 state.installedState = frozen.state
-                noteZstd(state)
                 // The new tables may make a compaction due, so the tree is not quiet yet.
                 state.mustLook = true
             }

@@ -54,8 +54,6 @@ package final class Tree: Sendable {
         var scrub = ScrubStatistics()
         /// The compaction lane will scrub a little.
         var isScrubPlanned = false
-        /// See ``Tree/allowZstd(from:)``.
-        var zstdSequence: SequenceNumber = .max
 
         var isStopping: Bool { failure != nil || isClosed }
         /// Somebody waits for background work to end, or for the room that it may make.
@@ -277,20 +275,6 @@ package final class Tree: Sendable {
             horizon.store(newValue, ordering: .releasing)
             wakeCompaction()
         }
-    }
-
-    /// Allows zstd from the cut on that holds `sequence`. That row must keep older programs from
-    /// opening the tables.
-    package func allowZstd(from sequence: SequenceNumber = 0) {
-        state.withLock { state in
-            state.zstdSequence = min(state.zstdSequence, sequence)
-            noteZstd(state)
-        }
-    }
-
-    func noteZstd(_ state: State) {
-        guard installedSequence(state.view) >= state.zstdSequence else { return }
-        store.allowsZstd.store(true, ordering: .relaxed)
     }
 
     /// Asks that what the range `lower ..< upper` (nil: to the end) holds now in tables reach the

@@ -48,7 +48,7 @@ package struct TreeOptions: Sendable {
     package var opensDespiteDamage: Bool = false
     /// Blocks are compressed where that saves something.
     package var isCompressed = true
-    /// The lowest level has zstd instead of lz4; see also ``Tree/allowZstd(from:)``.
+    /// The lowest level has zstd instead of lz4.
     package var allowsZstd: Bool = false
     /// With a clock, the tree keeps a history of its shape for `magpie-dump report`.
     package var historyClock: (any Clock)?

@@ -85,7 +85,8 @@ import Testing
             (Retention(), .permissionDenied), (Retention(text: .unlimited, files: month), nil),
         ]
         for (choice, code) in tries {
-            let change = try world.ask.choice(choice, by: bob, in: pair)
+            let change = RetentionChange.chooseUnder(
+                try world.ask.retentionPolicy(), by: bob, choice)
             #expect(try world.run(.retention(pair, change)).code == code)
         }
     }

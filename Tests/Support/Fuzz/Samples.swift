@@ -187,7 +187,7 @@ package enum Samples {
         .setKey(ClusterKey(number: 300, bytes: (0...31).map { $0 })),
         .setKey(
             ClusterKey(number: 2, bytes: Array(0...31))
-                .next(Array(32...63), signsOut: false, at: .safe)),
+                .next(Array(32...63), signsOut: false, hasSecrets: true)),
         .addDeviceSecret(user: id(1), device: id(2), hash: Array(0...15)),
         .setNodeSettings(NodeSettings(node: 2, rules: PeopleRules(), values: ["a": ["b", "c"]])),
         .useDevice(user: id(1), device: id(2)),

@@ -33,7 +33,9 @@ extension Applier {
         _ user: UserID, _ device: DeviceID, name: String
     ) throws -> CommandResult {
         // The factor may have been turned on while the node was checking the password.
-        if level >= .sturdy, try rows.secondFactor(user).isOn { throw ServiceError.codeIsMissing }
+        if !old.lacksSecondFactors, try rows.secondFactor(user).isOn {
+            throw ServiceError.codeIsMissing
+        }
         return try addDevice(user, device, name: name)
     }
 
@@ -60,13 +62,12 @@ extension Applier {
     }
 
     private func newDevice(_ name: String) -> DeviceRow {
-        DeviceRow(createdAtMs: stampMs, name: name, needsSecret: level >= .safe)
+        DeviceRow(createdAtMs: stampMs, name: name, needsSecret: level.keepsDeviceSecrets)
     }
 
     mutating func addDeviceSecret(
         _ user: UserID, _ device: DeviceID, hash: [UInt8]
     ) throws -> CommandResult {
-        guard level >= .safe else { throw ServiceError.olderNodes }
         let key = KeySchema.device(user, device)
         guard var row: DeviceRow = try rows.row(.accounts, key) else {
             throw ServiceError.signedOut
@@ -79,8 +80,6 @@ extension Applier {
 
     /// Once a day is enough.
     mutating func useDevice(_ user: UserID, _ device: DeviceID) throws -> CommandResult {
-        // Who proposes it has looked at the level, but the leader may go by a lower one.
-        guard level >= .discreet else { return .done }
         let key = KeySchema.device(user, device)
         guard var row: DeviceRow = try rows.row(.accounts, key) else {
             throw ServiceError(.notFound, "no such device")
@@ -122,7 +121,7 @@ extension Applier {
         }
         if let isVisible = change.isLastSeenVisible { after.isLastSeenVisible = isVisible }
         let isShown = (after.displayName, after.avatar) != (before.displayName, before.avatar)
-        if isShown, level >= .discreet { noteProfile(user, &after) }
+        if isShown, !old.writesFeeds { noteProfile(user, &after) }
         if after.displayName != before.displayName { relist(user, from: before, to: after) }
         if after != before { rows.put(.accounts, KeySchema.profile(user), after) }
         if before.isLastSeenVisible, !after.isLastSeenVisible { events.append(.hidden(user: user)) }
@@ -149,7 +148,7 @@ extension Applier {
         let key = KeySchema.lastSeen(user)
         let before: UInt64 = try despiteDamage { try rows.row(.presence, key, UInt64.self) } ?? 0
         let after = min(atMs, stampMs)
-        if after > before || (before > stampMs && level >= .discreet) {
+        if after > before || (before > stampMs && !old.keepsLastSeenAhead) {
             rows.put(.presence, key, after)
         }
         return .done
@@ -168,7 +167,6 @@ extension Applier {
 
     /// A batch from before a split follows its first user, to the parent or to the child.
     mutating func setLastSeen(_ batch: [LastSeenRow]) throws -> CommandResult {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         guard batch.allSatisfy({ holdsAccount(of: $0.user) }) else {
             throw ServiceError(.conflict, "the users are in two shards now")
         }

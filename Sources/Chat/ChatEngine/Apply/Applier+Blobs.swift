@@ -13,12 +13,12 @@ extension Applier {
         }
         rows.put(.media, key, record)
         events.append(.blob(record, isDeleted: false))
-        guard level >= .discreet else { return .done }
+        if old.lacksFates { return .done }
         return try setFate(record.blob, BlobFate(step: 1, .kept(sinceMs: innerMs)))
     }
 
     mutating func retireBlob(_ blob: BlobID) throws -> CommandResult {
-        if level >= .discreet, try rows.fate(blob)?.state != .deleted {
+        if try rows.fate(blob)?.state != .deleted {
             rows.put(.media, KeySchema.retired(blob), [])
         }
         return .done
@@ -26,7 +26,6 @@ extension Applier {
 
     /// A blob counts for its uploader from its first step to its deletion.
     mutating func setFate(_ blob: BlobID, _ fate: BlobFate) throws -> CommandResult {
-        guard level >= .discreet else { throw ServiceError.olderNodes }
         guard let record: BlobRecord = try rows.row(.media, KeySchema.blob(blob)),
             try fate.step == (rows.fate(blob)?.step ?? 0) + 1
         else { throw ServiceError(.conflict, "blob: its fate has changed meanwhile") }

@@ -6,8 +6,6 @@ import LSMTree
 extension Applier {
     /// Takes the next map. Two operators who change the same map at once: the second is refused.
     mutating func setMap(_ map: ClusterMap) throws -> CommandResult {
-        guard map.layout == nil || level >= .careful else { throw ServiceError.olderNodes }
-        guard !map.hasJoins || level >= .sturdy else { throw ServiceError.olderNodes }
         let epoch = try rows.clusterMap()?.epoch ?? 1
         guard map.epoch == epoch + 1 else {
             throw ServiceError(
@@ -20,9 +18,6 @@ extension Applier {
 
     /// Takes the next key.
     mutating func setKey(_ key: ClusterKey) throws -> CommandResult {
-        guard level >= (key.sessions == nil ? .discreet : .safe) else {
-            throw ServiceError.olderNodes
-        }
         let number = try rows.clusterKey()?.number ?? 0
         guard key.number == number + 1 else {
             throw ServiceError(.conflict, "somebody else has just made a new key")
@@ -34,7 +29,6 @@ extension Applier {
 
     /// Takes a node's settings, and forgets those of nodes that have left the map.
     mutating func setNodeSettings(_ settings: NodeSettings) throws -> CommandResult {
-        guard level >= .safe else { throw ServiceError.olderNodes }
         let listed = try rows.clusterMap()?.nodes.map(\.number)
         let others = try rows.nodeSettings().filter {
             $0.node != settings.node && listed?.contains($0.node) != false

@@ -9,7 +9,7 @@ extension Applier {
         if let refusal = try rows.objection(toWriter: user, in: conversation) { throw refusal }
         if try rows.head(conversation) != nil {
             var (head, member) = try access(conversation, user)
-            if level >= .discreet, !member.hasTakenPart, head.m == 0 {
+            if !old.listsEmptyDirects, !member.hasTakenPart, head.m == 0 {
                 takePart(user, member, in: conversation, head)
                 noteChange(conversation, &head, cameOrWent: [user], isQuiet: true)
                 try noteOwnChange(conversation, user)
@@ -18,7 +18,7 @@ extension Applier {
         }
         var head = try openDirect(conversation, by: user, peer: peer)
         // Nobody has a conversation in their list in which nothing was said to them.
-        let isQuiet = level >= .discreet
+        let isQuiet = !old.listsEmptyDirects
         noteChange(conversation, &head, cameOrWent: isQuiet ? [user] : [], isQuiet: isQuiet)
         try noteOwnChange(conversation, user)
         return .conversation(conversation, isNew: true)
@@ -30,18 +30,18 @@ extension Applier {
     mutating func openDirect(
         _ conversation: ConversationID, by user: UserID, peer: UserID
     ) throws -> HeadRow {
-        guard user != peer || level >= .discreet else {
+        guard user != peer || !old.refusesNotesToSelf else {
             throw ServiceError(.invalidArgument, "user: a direct conversation needs another user")
         }
         var head = HeadRow(kind: .direct, createdBy: user, lastAtMs: stampMs, title: "")
         head.eras = EntryEras(falls: clockFalls)
-        head.hasOnlyShortDedup = level >= .discreet
+        head.hasOnlyShortDedup = !old.writesLongDedup
         let members = unique([user, peer])
         head.memberCount = UInt64(members.count)
         rows.put(head, of: conversation)
         for one in members {
             var member = MemberRow(role: .member, joinedSeq: 1, floor: 1, joinedM: 0)
-            member.hasTakenPart = one == user || level < .discreet
+            member.hasTakenPart = one == user || old.countsAllAsTakingPart
             seat(member, of: one, in: conversation, .direct)
             if !member.hasTakenPart { list(conversation, in: .unanswered, of: one, with: user) }
         }
@@ -52,7 +52,7 @@ extension Applier {
 
     /// Whose lists a conversation enters with its first message: both sides of a direct one.
     func listedByFirstMessage(_ head: HeadRow, _ audience: Audience) -> [UserID] {
-        head.kind == .direct && level >= .discreet ? audience.members : []
+        head.kind == .direct && !old.listsEmptyDirects ? audience.members : []
     }
 
     /// Founds a group: the creator joins as its owner, then the others in the order given. All may
@@ -73,7 +73,7 @@ extension Applier {
         var head = HeadRow(
             kind: .group, createdBy: group.creator, lastAtMs: stampMs, title: group.title)
         head.eras = EntryEras(falls: clockFalls)
-        head.hasOnlyShortDedup = level >= .discreet
+        head.hasOnlyShortDedup = !old.writesLongDedup
         let everyone = [group.creator] + others
         let audience = Audience(ascending: everyone.sorted(), bots: bots(among: others))
         audiences.set(conversation, audience)
@@ -83,7 +83,7 @@ extension Applier {
                 .membership(user: user, change: .joined, role: role), from: group.creator,
                 to: conversation, &head, hears: audience)
             var row = MemberRow(role: role, joinedSeq: entry.seq, floor: 1, joinedM: 0)
-            row.hasTakenPart = user == group.creator || level < .discreet
+            row.hasTakenPart = user == group.creator || old.countsAllAsTakingPart
             seat(row, of: user, in: conversation, .group)
         }
         head.memberCount = UInt64(everyone.count)
@@ -101,7 +101,7 @@ extension Applier {
         }
         try checkName(title, "title")
         if title == head.title { return .done }
-        if level >= .discreet {
+        if !old.forgetsFormerMembers {
             // Who left before sees it still.
             let key = KeySchema.formerTitle(conversation, until: head.seq + 1)
             rows.put(.conversations, key, head.title)
@@ -120,9 +120,6 @@ extension Applier {
     mutating func setRule(
         _ conversation: ConversationID, by user: UserID, _ rule: GroupRule
     ) throws -> CommandResult {
-        guard level >= (rule == .openPast ? .sturdy : .discreet) else {
-            throw ServiceError.olderNodes
-        }
         if rule == .open(true) { _ = try setRule(conversation, by: user, .openHistory(true)) }
         let (before, member) = try access(conversation, user)
         guard before.kind == .group, member.role == .owner, !member.isGuest else {
@@ -181,7 +178,7 @@ extension Applier {
 
     /// Names of people, groups, devices and files.
     func checkName(_ name: String, _ field: String) throws {
-        let bytesMax = level < .discreet ? 256 : limits.nameBytes
+        let bytesMax = old.hasShortNames ? 256 : limits.nameBytes
         if name.utf8.count > bytesMax {
             throw ServiceError(.invalidArgument, "\(field): more than \(bytesMax) bytes")
         }

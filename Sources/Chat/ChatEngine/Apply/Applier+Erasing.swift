@@ -71,7 +71,7 @@ extension Applier {
         if let thread = message.content.thread {
             try ThreadIndex(rows, conversation).remove(target, thread)
         }
-        if level >= .discreet {
+        if !old.keepsWithdrawnText {
             // Nobody has it to read any more.
             rows.put(.conversations, KeySchema.erased(conversation, target), entry.from)
         }
@@ -124,7 +124,8 @@ extension Applier {
             }
             seq = stored.previous
         }
-        let hashes = isErased && level >= .discreet ? try entries.compactMap(forgetHash(of:)) : []
+        let hashes =
+            isErased && !old.keepsWithdrawnText ? try entries.compactMap(forgetHash(of:)) : []
         for (key, value) in edits { rows.put(.entries, key, value) }
         for (key, row) in hashes { rows.put(.dedup, key, row) }
     }

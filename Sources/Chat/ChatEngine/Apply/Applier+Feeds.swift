@@ -12,10 +12,10 @@ extension Applier {
         let after = FeedRow(
             head: touch.head, m: touch.m, change: touch.change, leftSeq: touch.leftSeq,
             turn: takeTurn(for: user))
-        if level >= .discreet {
-            rows.put(.feeds, key, after)
-        } else {
+        if old.writesFeeds {
             try moveToEndOfFeed(user, touch, from: before, to: after)
+        } else {
+            rows.put(.feeds, key, after)
         }
         events.append(.listed(user: user, touch.conversation, head: touch.head))
         return .done

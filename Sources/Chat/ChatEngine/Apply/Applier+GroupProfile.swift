@@ -7,7 +7,6 @@ extension Applier {
     mutating func setGroupProfile(
         _ conversation: ConversationID, by user: UserID, _ change: GroupProfile
     ) throws -> CommandResult {
-        guard level >= .discreet else { throw ServiceError.olderNodes }
         var (head, member) = try access(conversation, user)
         guard head.kind == .group, member.role >= .admin else {
             throw ServiceError(

@@ -24,10 +24,10 @@ extension Applier {
 
     /// A member leaves. Apply cannot read accounts, so the command says who can sign in.
     mutating func leave(_ group: ConversationID, _ user: UserID, heirs: [UserID]) throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         var (head, member) = try groupAccess(group, user)
         // Nobody may inherit the group, so the others go with its last owner, as programs do.
-        if level >= .safe, heirs.last == .server, member.role == .owner, head.ownerCount == 1,
+        if level.restrictsAccounts, heirs.last == .server, member.role == .owner,
+            head.ownerCount == 1,
             try heirs.allSatisfy({ try rows.member(group, $0) == nil })
         {
             for (other, _) in try rows.succession(in: group, after: user, isByRole: true) {
@@ -99,7 +99,8 @@ extension Applier {
         let (floor, joinedM) = (head.seq + 1, head.m)
         let earlier = try joining.map { try self.earlier(of: $0, in: conversation, head) }
         let guests = try joining.filter {
-            try areGuests || level >= .careful && rows.anyMember(conversation, $0)?.isGuest == true
+            try areGuests
+                || !old.promotesReturningGuests && rows.anyMember(conversation, $0)?.isGuest == true
         }
         let audience = try audience(conversation).adding(
             zip(joining, earlier).map { ($0, Audience.Reach(first: floor, earlier: $1)) },
@@ -111,7 +112,7 @@ extension Applier {
                 to: conversation, &head, hears: audience)
             var row = MemberRow(
                 role: role, joinedSeq: entry.seq, floor: floor, joinedM: joinedM)
-            row.hasTakenPart = level < .discreet
+            row.hasTakenPart = old.countsAllAsTakingPart
             row.earlier = earlier
             row.isGuest = guests.contains(user)
             seat(row, of: user, in: conversation, .group)
@@ -130,7 +131,7 @@ extension Applier {
     private func earlier(
         of user: UserID, in conversation: ConversationID, _ head: HeadRow
     ) throws -> Stretches {
-        guard level >= .discreet else { return Stretches() }
+        if old.forgetsFormerMembers { return Stretches() }
         var earlier =
             try rows.anyMember(conversation, user)?.stretches(upTo: head.seq) ?? Stretches()
         if let openSince = head.openSince {
@@ -195,7 +196,7 @@ extension Applier {
             .membership(user: user, change: change, role: row.role), from: actor,
             to: conversation, &head, hears: audience)
         row.left = MemberRow.LeftMark(seq: entry.seq, m: entry.m)
-        if level >= .discreet { row.left?.memberCount = head.memberCount }
+        if !old.forgetsFormerMembers { row.left?.memberCount = head.memberCount }
         rows.put(row, of: user, in: conversation)
         if let program = row.program { unseat(user, program, in: conversation, .group) }
         head.memberCount &-= 1
@@ -219,7 +220,7 @@ extension Applier {
             if let row = try rows.member(group, user) { return (user, row) }
         }
         guard head.ownerCount == 1 else { return nil }
-        return try rows.succession(in: group, after: owner, isByRole: level >= .careful).first
+        return try rows.succession(in: group, after: owner, isByRole: !old.ranksHeirsByAge).first
     }
 }
 

@@ -63,17 +63,17 @@ extension Applier {
         let entry = append(
             .message(message), from: author.user, cid: author.cid, to: conversation, &head,
             hears: audience)
-        if level >= .discreet || marks.readM + 1 == entry.m {
+        if !old.countsOwnAsUnread || marks.readM + 1 == entry.m {
             marks.take(own: entry, isHiddenReply: message.content.isHiddenReply)
             rows.put(marks, of: author.user, in: conversation)
         }
         for blob in content.blobs {
             rows.put(.media, KeySchema.shown(conversation, blob, at: entry.seq), [])
         }
-        if level >= .careful, !content.isOnlyText {
+        if !old.lacksMentionIndex, !content.isOnlyText {
             try index(rows.mentioned(in: entry, message), mentionedIn: entry, by: entry.seq)
             try ThreadIndex(rows, conversation).addAndFollow(entry, head, isImported: false)
-            if level >= .sturdy, let seq = content.replyTo ?? message.content.thread?.root {
+            if !old.lacksThreads, let seq = content.replyTo ?? message.content.thread?.root {
                 try markMention(at: seq, of: author.user, member, in: conversation, head)
             }
         }
@@ -102,7 +102,6 @@ extension Applier {
         let content = message.content
         var thread = content.thread
         if let seq = thread?.root {
-            guard level >= .sturdy else { throw ServiceError.olderNodes }
             guard let root = try rows.root(of: seq, in: conversation, readable) else {
                 throw ServiceError.noThread
             }
@@ -111,12 +110,13 @@ extension Applier {
         // The root of a thread need not be readable.
         let quoted = content.replyTo == thread?.root ? nil : content.replyTo
         try check(content, answering: quoted == nil ? nil : readable)
-        if level >= .careful, let quoted {
+        if !old.takesRepliesToAnyEntry, let quoted {
             let answered = try rows.existingEntry(conversation, quoted).entry
             guard answered.body.isMessage else {
                 throw ServiceError(.invalidArgument, "replyTo: this entry is not a message")
             }
-            message.replyToUser = level >= .sturdy && answered.from == .server ? nil : answered.from
+            message.replyToUser =
+                !old.lacksThreads && answered.from == .server ? nil : answered.from
             // A client that knows no threads shows all replies in the conversation.
             thread =
                 thread
@@ -162,7 +162,7 @@ extension Applier {
     ) throws -> Entry {
         var (stored, message) = (stored, before)
         let (conversation, target) = (stored.entry.conversation, stored.entry.seq)
-        let isForgetting = level >= .discreet
+        let isForgetting = !old.keepsWithdrawnText
         if isForgetting { try forget(stored.entry, newest: message.revision, isErased: false) }
         // The message says it; readers get it from there.
         let nothing = EntryBody.edit(target: target, content: MessageContent(text: ""))
@@ -207,7 +207,7 @@ extension Applier {
     func presentOrFormer(
         _ user: UserID, in conversation: ConversationID
     ) throws -> (head: HeadRow, member: MemberRow) {
-        guard level >= .careful, let hot = try rows.hot(conversation),
+        guard !old.shutsOutFormerMembers, let hot = try rows.hot(conversation),
             let member = try hot.member(user, rows),
             try rows.deletion(conversation, hot.head) == nil
         else { return try access(conversation, user) }
@@ -219,9 +219,6 @@ extension Applier {
         _ conversation: ConversationID, by author: Author, target: EntrySequence,
         _ annotation: Annotation
     ) throws -> Entry? {
-        guard level >= .discreet else {
-            throw ServiceError(.conflict, "not every node runs this release yet")
-        }
         var (head, member) = try access(conversation, author.user)
         if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
             throw refusal
@@ -354,7 +351,7 @@ extension Applier {
     /// One client message id, one entry: what was sent is known for ``Limits/dedupMs``.
     private func remember(_ digest: SendDigest, _ entry: Entry) -> Sent {
         let (expiryMs, isBeyond) = innerMs.addingReportingOverflow(limits.dedupMs)
-        let isShort = level >= .discreet
+        let isShort = !old.writesLongDedup
         let row = DedupRow(
             expiryMs: isBeyond ? .max : expiryMs, seq: entry.seq, m: entry.m, atMs: entry.atMs,
             contentHash: digest.keptHash(isShort: isShort), isShort: isShort)

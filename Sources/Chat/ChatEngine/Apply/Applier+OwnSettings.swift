@@ -9,8 +9,6 @@ extension Applier {
     ) throws {
         let key = KeySchema.ownSettings(conversation, user)
         guard var change else { return rows.delete(.conversations, key) }
-        guard level >= .careful || !change.isSorting else { throw ServiceError.olderNodes }
-        guard level >= .sturdy || change.unreadFrom == nil else { throw ServiceError.olderNodes }
         // Those who have left keep their saved messages, so they can still give them up.
         let (head, member) =
             try change.onlyUnsaves
@@ -21,7 +19,7 @@ extension Applier {
         }
         try checkName(change.section ?? "", "section")
         // A device whose clock is ahead must not win for ever.
-        change.draftAtMs = level >= .careful ? min(change.draftAtMs ?? stampMs, stampMs) : nil
+        change.draftAtMs = old.lacksDraftTimes ? nil : min(change.draftAtMs ?? stampMs, stampMs)
         let before = try rows.row(.conversations, key) ?? OwnSettings()
         let after = before.merging(change)
         guard after.saved.count <= OwnSettings.savedMax else {

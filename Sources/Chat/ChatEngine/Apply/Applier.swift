@@ -16,6 +16,7 @@ struct Applier {
     /// By how much the first is ahead of the second, wrapping.
     let driftMs: Milliseconds
     let level: ShardLevel
+    let old: OldRules
     /// How often the clock fell so far.
     let clockFalls: UInt64
     /// The shard's turn before the batch, and now.
@@ -47,7 +48,7 @@ struct Applier {
         stampMs = stamp.ms
         innerMs = stamp.innerMs
         driftMs = stamp.ms &- stamp.innerMs
-        level = stamp.level
+        (level, old) = (stamp.level, OldRules(stamp.level))
         clockFalls = stamp.falls.count
         (lastTurn, turn) = (stamp.turn, stamp.turn)
         self.audiences = audiences
@@ -67,7 +68,8 @@ struct Applier {
     }
 
     mutating func perform(_ command: Command) throws -> CommandResult {
-        switch command {
+        guard level == .newest || command.level <= level else { throw ServiceError.olderNodes }
+        return switch command {
         case .createAccount(let account): try createAccount(account)
         case .openDevice(let user, let device, let name):
             try openDevice(user, device, name: name)
@@ -181,7 +183,7 @@ struct Applier {
     /// user's list must name it here, or a ``ListCache`` would pass over it.
     @discardableResult
     mutating func takeTurn<Kind>(for id: Identifier<Kind>) -> Turn {
-        if level >= .discreet {
+        if !old.writesFeeds {
             turn = lastTurn + 1
             turned.append(RecentTurns.Key(id))
         }
@@ -191,7 +193,7 @@ struct Applier {
     /// Notes a change that one user's feed must show although the head does not tell them. Their
     /// list cannot stand in: a node may apply its shard before this one.
     mutating func noteOwnChange(_ conversation: ConversationID, _ user: UserID) throws {
-        guard level >= .discreet, let member = try rows.anyMember(conversation, user) else {
+        guard !old.writesFeeds, let member = try rows.anyMember(conversation, user) else {
             return
         }
         var marks = try marks(conversation, user, member)
@@ -214,7 +216,7 @@ struct Applier {
         if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), head.change) }
         for user in users {
             rows.put(.work, KeySchema.work(conversation, .feeds, user), head.change)
-            guard level >= .careful else { continue }
+            if old.lacksJoinedRows { continue }
             set(ShardTable.joined.key(user.bytes + conversation.bytes, in: shard), true)
             takeTurn(for: user)
         }

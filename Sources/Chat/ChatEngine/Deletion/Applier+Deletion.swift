@@ -10,7 +10,6 @@ extension Applier {
     /// Apply cannot read accounts. For a direct conversation, the node has seen that the other one
     /// is deleted, which cannot be undone.
     mutating func delete(_ conversation: ConversationID, by user: UserID) throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         let (head, member) = try access(conversation, user)
         guard head.kind == .direct || member.role == .owner && !member.isGuest else {
             throw ServiceError(.permissionDenied, "only an owner deletes a group")
@@ -50,7 +49,6 @@ extension Applier {
     /// Does the next step of a deletion. Retention asks for these until the last. It retires
     /// the uploads of a step first, so a repeated command must not take the step behind it.
     mutating func purge(_ conversation: ConversationID, upTo step: EntrySequence) throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         guard var head = try rows.head(conversation),
             var deletion = try rows.deletion(conversation, head), !deletion.isComplete,
             step == deletion.nextStep
@@ -58,7 +56,7 @@ extension Applier {
         var dismissed: [UserID] = []
         if let seqs = deletion.nextEntries {
             for seq in seqs { try blank(rows.existingEntry(conversation, seq), by: deletion) }
-            if level >= .sturdy, seqs.upperBound < head.seq,
+            if !old.keepsTombstones, seqs.upperBound < head.seq,
                 seqs == DroppedRow.seqs(around: seqs.lowerBound)
             {
                 try drop(seqs, of: conversation)

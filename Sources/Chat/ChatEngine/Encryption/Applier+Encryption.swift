@@ -7,7 +7,6 @@ import LSMTree
 /// clients in step: all write under one key epoch, and that lists exactly the members.
 extension Applier {
     mutating func perform(_ command: EncryptionCommand) throws -> CommandResult {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         switch command {
         case .addIdentity(let user, let identity): try add(identity, to: user)
         case .beginKeyEpoch(let record, let hash, let keys):
@@ -90,7 +89,6 @@ extension Applier {
             if newest != nil { throw ServiceError.onlyEncrypted }
             return
         }
-        guard level >= .careful else { throw ServiceError.olderNodes }
         guard let message = EncryptedMessage(encrypted) else {
             throw ServiceError(.invalidArgument, "encrypted: has a wrong length or version")
         }

@@ -6,8 +6,6 @@ extension Applier {
     mutating func perform(
         _ change: ImportChange, in conversation: ConversationID
     ) throws -> CommandResult {
-        guard level >= (Command.imported(conversation, change).needsThreads ? .sturdy : .discreet)
-        else { throw ServiceError.olderNodes }
         let nowMs = stampMs
         defer { stampMs = nowMs }
         switch change {
@@ -64,9 +62,9 @@ extension Applier {
         var imports = try rows.imports(conversation) ?? ImportsRow()
         // Where nobody has written, the import ends by moving all marks behind its messages. Here
         // a mark may have to stay before something unread, so each message says that it is old.
-        let notesHistory = level >= .careful && head.m > imports.count
+        let notesHistory = !old.takesImportsAsNews && head.m > imports.count
         var lastAtMs = min(head.lastAtMs, nowMs)
-        let newest = level < .careful ? nil : try rows.newestMessage(conversation, head)
+        let newest = old.takesImportsAsNews ? nil : try rows.newestMessage(conversation, head)
         imports.latestAtMs = min(head.seq == 0 ? head.lastAtMs : newest?.atMs ?? 0, nowMs)
         var leaving: [UserID] = []
         for message in messages where try rows.imported(conversation, message.author.cid) == nil {
@@ -87,7 +85,7 @@ extension Applier {
             if message.isFarewell, head.kind == .group { leaving.append(entry.from) }
         }
         guard head.seq >= first else { return }
-        if level >= .careful {
+        if !old.takesImportsAsNews {
             (imports.lastSeq, imports.count) = (head.seq, imports.count + (head.seq - first + 1))
             rows.put(.conversations, KeySchema.imports(conversation), imports)
             // The conversation keeps its place in the members' lists, also through the farewells.

@@ -6,7 +6,7 @@ import LSMTree
 struct ImportsRow: StoredRow {
     /// No imported message lies behind this entry.
     var lastSeq: EntrySequence = 0
-    /// The messages that were imported from ``ShardLevel/careful`` on.
+    /// The messages that were imported from level 3 on.
     var count: UInt64 = 0
     /// Every ``Straggler`` up to here is in the index.
     var indexedSeq: EntrySequence = 0

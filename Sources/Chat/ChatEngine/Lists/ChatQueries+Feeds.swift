@@ -81,7 +81,7 @@ extension ChatQueries {
         of user: UserID, after last: ConversationID?, _ turns: KnownTurns,
         _ body: (ConversationID, ListRow) throws -> Bool
     ) throws {
-        // Without turns, as at level 1, each part of the changes would read the whole list anew.
+        // A shard without a batch has no turn, so the cache cannot vouch for its part.
         guard let lists, !turns.now.contains(0) else {
             return try scanList(of: user, after: last, limit: .max, body)
         }
@@ -141,7 +141,7 @@ private struct KnownTurns {
         slot.kind == .accounts ? ownTurn : known[shards.place(of: slot)]
     }
 
-    /// Level 1 counts no turns: whoever knows none of a shard knows nothing of it.
+    /// Rows of level 1 have no turn, so whoever knows none of a shard lacks these too.
     func lacks(_ turn: Turn, of slot: Slot) -> Bool {
         let known = self.turn(of: slot)
         return known == 0 || turn > known

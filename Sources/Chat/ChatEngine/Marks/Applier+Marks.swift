@@ -6,7 +6,6 @@ extension Applier {
     mutating func mark(
         _ conversation: ConversationID, _ user: UserID, _ change: MarkChange
     ) throws -> CommandResult {
-        guard level >= .sturdy else { throw ServiceError.olderNodes }
         let (head, member) = try access(conversation, user)
         switch change {
         case .conversation(let delivered, let read):

@@ -31,7 +31,7 @@ extension Applier {
     /// the users whom it did not mention before.
     @discardableResult
     func reindex(_ entry: Entry, from old: Message, to new: Message?) throws -> [UserID] {
-        guard level >= .careful else { return [] }
+        if self.old.lacksMentionIndex { return [] }
         let before = try rows.mentioned(in: entry, old)
         let after = try new.map { try rows.mentioned(in: entry, $0) } ?? []
         for user in before where after.sortedIndex(of: user) == nil {
@@ -40,31 +40,6 @@ extension Applier {
         let added = after.filter { before.sortedIndex(of: $0) == nil }
         try index(added, mentionedIn: entry, by: new?.revision ?? entry.seq)
         return added
-    }
-
-    /// Indexes messages of earlier levels for those who have not read them. It reads each message
-    /// anew, so it may come late or twice.
-    mutating func indexEarlier(_ seqs: [EntrySequence], in conversation: ConversationID) throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
-        guard let head = try rows.head(conversation) else { return }
-        var users: Set<UserID> = []
-        for seq in seqs {
-            guard let entry = try rows.entry(conversation, seq)?.entry else { continue }
-            let lacking = try rows.unindexed(entry)
-            try index(lacking, mentionedIn: entry, by: seq)
-            users.formUnion(lacking)
-        }
-        for user in users.sorted() {
-            try noteOwnChange(conversation, user)
-            events.append(.listed(user: user, conversation, head: head.seq))
-        }
-    }
-
-    /// A cursor that has reached the end stays there, whatever a former leader proposes.
-    func move(_ cursor: MentionCursor) throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
-        guard try rows.mentionCursor(of: shard) != .end else { return }
-        rows.put(.meta, ShardTable.mentionCursor.key(in: shard), cursor)
     }
 }
 

@@ -131,18 +131,4 @@ package struct Closures {
         }
         return count
     }
-
-    /// Adds the messages of deleted conversations, if the older rows are of a level that knows no
-    /// deletion. The newer rows may not have their tombstones yet.
-    package func noteDeleted(in erasures: inout Erasures) throws {
-        guard try older.level() < .careful else { return }
-        for (key, _) in differences(.deletion) {
-            let prefix = Array(key.prefix(KeySchema.partitionBytes))
-            try view.scan(.entries, from: prefix, to: prefix + [0xFF], isReversed: false) {
-                let entry = try StoredEntry(key: $0, value: $1).entry
-                if case .message = entry.body { erasures.add(entry) }
-                return true
-            }
-        }
-    }
 }

@@ -240,7 +240,7 @@ struct ConversationMending {
                 let account = try view.account(user)
                 (row.isGuest, row.program) = (account.isGuest, account.program)
                 // No entry tells that somebody was removed after they had left.
-                row.isBarred = row.left != nil && applier.level >= .discreet
+                row.isBarred = row.left != nil
                 applier.rows.put(row, of: user, in: id)
             }
             (head.memberCount, head.ownerCount) = (0, 0)

@@ -99,16 +99,11 @@ final class Enforcement {
             for (key, newer) in closures.differences(closure) {
                 let older = try rows.queries.view.get(definition.keyspace, key)
                 guard older != newer else { continue }
-                // What stands in for a deletion goes with it.
-                let isOfDeletion =
-                    definition.owner == .conversation && wishes.isErasing
-                    && isDeleted(KeyPart.owner(of: key))
                 try follow(
                     Difference(
                         key: key, older: older, newer: newer,
                         shard: rows.shards.shard(of: key, definition),
-                        subject: subject(of: key, definition),
-                        reason: isOfDeletion ? .erasure : .access, enforcement: self))
+                        subject: subject(of: key, definition), enforcement: self))
             }
         }
         for line in lines {

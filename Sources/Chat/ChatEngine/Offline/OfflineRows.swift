@@ -2,7 +2,7 @@ package import ChatModel
 package import LSMTree
 
 /// The rows of a node that does not run, on their way to becoming a new cluster. There is no log:
-/// changes go straight into the tree, by the rules and at the time at which each shard stopped.
+/// changes go straight into the tree, at the time at which each shard stopped.
 package struct OfflineRows {
     private let tree: Tree
     /// Which shard owns a slot.
@@ -20,7 +20,7 @@ package struct OfflineRows {
     package mutating func settleShards() throws {
         shards = try shards.read(in: tree.snapshot())
         while let (step, split) = try queries.nextSplitStep(), step != .begin {
-            try change(split.parent, atLeast: .careful) { _ = try $0.perform(step, of: split) }
+            try change(split.parent) { _ = try $0.perform(step, of: split) }
             shards = try shards.read(in: tree.snapshot())
         }
     }
@@ -30,7 +30,7 @@ package struct OfflineRows {
         var split = finished
         split.turn = 0
         func perform(_ step: Split.Step) throws {
-            try change(split.parent, atLeast: .careful) { _ = try $0.perform(step, of: split) }
+            try change(split.parent) { _ = try $0.perform(step, of: split) }
         }
         try perform(.begin)
         while try tree.snapshot().splits(of: UInt16(split.parent)).cursor != nil {
@@ -167,7 +167,7 @@ package struct OfflineRows {
     /// Has the cluster sign with a new key, so that everybody signs in again.
     package func replaceKey(with bytes: [UInt8]) throws {
         let key = try queries.clusterKey() ?? ClusterKey(number: 0, bytes: [])
-        try apply(.setKey(key.next(bytes, signsOut: true, at: level())))
+        try apply(.setKey(key.next(bytes, signsOut: true, hasSecrets: level().keepsDeviceSecrets)))
     }
 
     /// Carries a command out; one that is refused changes nothing.
@@ -218,21 +218,37 @@ package struct OfflineRows {
     }
 
     /// Idle shards are raised late, so the level is the highest that any has reached.
-    func level() throws -> ShardLevel {
+    func storedLevel() throws -> ShardLevel {
         try shards.all.map { try queries.level(of: UInt16($0)) }.max() ?? .first
     }
 
-    func change(
-        _ shard: UInt32, atLeast least: ShardLevel = .first, _ body: (inout Applier) throws -> Void
-    ) throws {
-        let rows = RowTransaction(over: tree.snapshot())
-        let key = KeySchema.stamp(shard: UInt16(shard))
-        var stamp = try rows.row(.meta, key) ?? StampRow()
-        if stamp.level < .newest {
-            stamp = stamp.after(CommandBatch(stampMs: stamp.ms, level: max(least, try level()), []))
+    /// The level of all changes. Rows of the last release stay at its level, so that it can open
+    /// them after a rollback.
+    func level() throws -> ShardLevel { max(try storedLevel(), .previous) }
+
+    /// Whether a release before the last one has written these rows.
+    package func isOld() throws -> Bool {
+        try storedLevel() < .previous && !queries.unraised(among: Array(shards.all)).isEmpty
+    }
+
+    /// Has the stamps say by which rules the rows were changed. No log may be replayed after this.
+    package func raise() throws {
+        for shard in try queries.unraised(among: Array(shards.all)) {
+            let stamp = try stamp(of: shard)
+            try change(shard) { $0.rows.put(.meta, KeySchema.stamp(shard: $0.shard), stamp) }
         }
+    }
+
+    private func stamp(of shard: UInt32) throws -> StampRow {
+        let stamp = try queries.view.row(.meta, KeySchema.stamp(shard: UInt16(shard))) ?? StampRow()
+        if stamp.level >= .newest { return stamp }
+        return stamp.after(CommandBatch(stampMs: stamp.ms, level: try level(), []))
+    }
+
+    func change(_ shard: UInt32, _ body: (inout Applier) throws -> Void) throws {
+        let rows = RowTransaction(over: tree.snapshot())
         var applier = Applier(
-            rows: rows, shard: UInt16(shard), limits: Limits(), stamp: stamp,
+            rows: rows, shard: UInt16(shard), limits: Limits(), stamp: try stamp(of: shard),
             audiences: ConversationCache(budget: 1) { _ in 1 })
         applier.splits = try rows.splits(of: UInt16(shard))
         try body(&applier)

@@ -63,7 +63,7 @@ package struct RowMending {
                 if isLost == false { return }
                 let loss = Loss(
                     key: key, isAbsent: isAbsent, isLikely: isLost == true, bound: bound,
-                    rows: rows, level: level, secret: secret)
+                    rows: rows, old: OldRules(level), secret: secret)
                 if let what = try deny(loss) { names[what, default: []].append(name) }
             }
             if let key = KeySchema.onlyKey(of: definition, in: UInt16(ShardMap.meta)) {
@@ -103,13 +103,13 @@ package struct RowMending {
             var stamp = try view.row(.meta, key, StampRow.self) ?? StampRow()
             if stamp.ms == 0 {
                 let innerMs = min(innerTimes[shard] ?? atMs, atMs)
-                stamp = StampRow().after(CommandBatch(stampMs: innerMs, level: .discreet, []))
+                stamp = StampRow().after(CommandBatch(stampMs: innerMs, level: .previous, []))
             }
             // No shard has taken a turn in each millisecond since 1970.
             stamp.turn = max(stamp.turn, atMs)
             try rows.change(shard) { $0.rows.put(.meta, key, stamp) }
         }
-        return hasStamp ? try rows.level() : .newest
+        return hasStamp ? try rows.storedLevel() : .newest
     }
 
     /// A split whose row is lost is undone, so its child's tables return to the owners of the

@@ -28,7 +28,7 @@ extension Applier {
     }
 
     private func replace(_ old: [[UInt8]]?, by new: [[UInt8]]?) {
-        guard level >= .discreet else { return }
+        if self.old.lacksDirectory { return }
         for key in old ?? [] { rows.delete(.meta, key) }
         for key in new ?? [] { rows.put(.meta, key, []) }
     }

@@ -5,7 +5,6 @@ import LSMTree
 extension Applier {
     /// The other owners stay owners.
     mutating func nameOwner(_ user: UserID, of group: ConversationID) throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         guard let head = try rows.head(group), head.kind == .group else {
             throw ServiceError(.notFound, "no such group")
         }
@@ -20,7 +19,6 @@ extension Applier {
     mutating func eraseReported(
         _ seq: EntrySequence, in conversation: ConversationID, of user: UserID
     ) throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         if try rows.dropped(conversation, around: seq)?.entry(conversation, seq) != nil { return }
         guard var head = try rows.head(conversation),
             let stored = try rows.entry(conversation, seq),

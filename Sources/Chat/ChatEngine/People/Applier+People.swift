@@ -8,7 +8,6 @@ extension Applier {
     private static var choreDelayMs: Milliseconds { 30_000 }
 
     mutating func perform(_ command: PeopleCommand) throws -> CommandResult {
-        guard level >= .discreet else { throw ServiceError.olderNodes }
         switch command {
         case .admit(let new, let account): try admit(new, account)
         case .account(let user, let change): try self.change(user, change)
@@ -34,9 +33,6 @@ extension Applier {
     }
 
     private mutating func admit(_ new: NewAccount, _ wanted: Account) throws {
-        guard wanted.restriction == .undecided || level >= .safe else {
-            throw ServiceError.olderNodes
-        }
         let isRepeat = try rows.get(.accounts, KeySchema.profile(new.user)) != nil
         // Accounts without a password all have the same empty credential.
         if isRepeat, try rows.account(new.user).kind != wanted.kind {
@@ -62,7 +58,6 @@ extension Applier {
         var account = before
         switch change {
         case .sparingPrograms(let dismissal):
-            guard level >= .safe else { throw ServiceError.olderNodes }
             return try self.change(user, dismissal.change(), sparesPrograms: true)
         case .finishChores(let dueMs):
             guard account.choreDueMs == dueMs else { return }
@@ -101,7 +96,6 @@ extension Applier {
             schedule(user, &account, at: stampMs &+ Self.choreDelayMs)
         case .setAdders(let circle): account.adders = circle
         case .setEncryptionOffered(let wasOffered):
-            guard level >= .sturdy else { throw ServiceError.olderNodes }
             account.wasOfferedEncryption = wasOffered
         case .list: relist(user, from: nil, to: profile)
         case .signIn(let device, let name, let grant):
@@ -111,7 +105,7 @@ extension Applier {
             guard try rows.grant(user)?.dueMs == dueMs else { return }
             if let grant { try setGrant(user, grant) } else { try signOut(user) }
         }
-        if level >= .safe, change.dismissal != nil {
+        if level.tracesSecrets, change.dismissal != nil {
             account.wasOperator = before.wasOperator || before.isOperator && !account.isOperator
             account.sparesPrograms = sparesPrograms
             schedule(user, &account, at: stampMs &+ Self.choreDelayMs)
@@ -120,7 +114,6 @@ extension Applier {
     }
 
     private func restrict(_ account: inout Account, _ isRestricted: Bool) throws {
-        guard level >= .safe else { throw ServiceError.olderNodes }
         if isRestricted, account.isOperator || account.isGuest || account.program != nil {
             throw ServiceError(.conflict, "an operator, a guest or a program cannot be restricted")
         }
@@ -172,9 +165,8 @@ extension Applier {
         noteProfile(user, &empty)
         rows.put(.accounts, KeySchema.profile(user), empty)
         rows.delete(.accounts, KeySchema.credential(user))
-        // Earlier levels must write the same rows as their releases did.
-        if level >= .careful { rows.delete(.accounts, KeySchema.identities(user)) }
-        if level >= .sturdy { rows.delete(.accounts, KeySchema.secondFactor(user)) }
+        if !old.lacksIdentities { rows.delete(.accounts, KeySchema.identities(user)) }
+        if !old.lacksSecondFactors { rows.delete(.accounts, KeySchema.secondFactor(user)) }
         rows.delete(.presence, KeySchema.lastSeen(user))
         move(user, in: .guests, from: account.guestUntilMs, to: nil)
         account.status = .deleted

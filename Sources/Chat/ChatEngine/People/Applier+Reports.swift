@@ -5,7 +5,6 @@ import LSMTree
 /// its time is over.
 extension Applier {
     func file(_ report: Report, as id: ReportID) throws {
-        guard level >= .careful || report.copy == nil else { throw ServiceError.olderNodes }
         var report = report
         report.copy?.endMs = innerMs &+ Report.Copy.lifeMs
         if let endMs = report.copy?.endMs {
@@ -22,7 +21,6 @@ extension Applier {
 
     /// Takes the first copies whose time is over out of their reports, which stay open.
     mutating func expireReportCopies() throws {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         let due: [TableRow<Report>] = try rows.rows(
             from: ShardTable.reportCopies.key(), to: ShardTable.reportCopies.key(at: innerMs),
             limit: 100)

@@ -20,10 +20,8 @@ extension Applier {
         case .expireReportCopies: try expireReportCopies()
         case .letMembersInvite(let isOn): set(ShardTable.membersMayInvite.key(), isOn)
         case .requireInvitation(let isOn):
-            guard level >= .careful else { throw ServiceError.olderNodes }
             set(ShardTable.invitationRequired.key(), isOn)
         case .requireSecondFactor(let requirement):
-            guard level >= .sturdy else { throw ServiceError.olderNodes }
             require(requirement)
         case .setDefaultGroup(let group, let isOn):
             try Self.checkRoom(among: rows.defaultGroups(), for: [change])
@@ -53,7 +51,9 @@ extension Applier {
 
     /// A time that has passed even if the clock is wrong: inner time begins at the clock's, and
     /// does not leap with it. An invitation that ended before it can be deleted.
-    private var certainMs: Milliseconds { level >= .careful ? min(stampMs, innerMs) : stampMs }
+    private var certainMs: Milliseconds {
+        old.endsInvitationsByClock ? stampMs : min(stampMs, innerMs)
+    }
 
     /// Each new invitation clears away some expired ones, so they cannot pile up.
     private func invite(_ invitation: Invitation) throws {
@@ -95,7 +95,6 @@ extension Applier {
     }
 
     private func show(_ ids: [InvitationID], to user: UserID) throws {
-        guard level >= .safe else { throw ServiceError.olderNodes }
         for id in ids {
             guard var invitation = try rows.invitation(id), !invitation.seenBy.contains(user) else {
                 continue

@@ -5,14 +5,14 @@ import LSMTree
 /// alone, so any node can do them, any number of times.
 extension ChatQueries {
     /// About so many commands are found at once.
-    private static var choresMax: Int { 64 }
+    static var choresMax: Int { 64 }
 
     /// The next commands for an account; none when all is done. `unlisted` are conversations that
     /// may not have reached the user's list yet. Shards that are down are passed over, so nothing
     /// counts as done after ``hasMetSilence``.
     ///
     /// - Parameter wasOperator: it has just lost an operator's rights, which rows below
-    ///   ``ShardLevel/safe`` do not tell.
+    ///   ``ShardLevel/tracesSecrets`` do not tell.
     package func chores(
         of user: UserID, besides unlisted: [ConversationID] = [], wasOperator: Bool = false
     ) throws -> [Command] {
@@ -96,7 +96,8 @@ extension ChatQueries {
                 chores += try self.chores(of: user, account, with: peer, in: conversation)
             }
         } else if member.left == nil {
-            chores.append(try departure(of: user, from: conversation))
+            let heirs = try heirs(of: user, in: conversation)
+            chores.append(.people(.leave(conversation, user, heirs: heirs)))
         }
         if try ownSettings(of: user, in: conversation) != nil {
             chores.append(.people(.setOwn(conversation, user, nil)))
@@ -108,14 +109,6 @@ extension ChatQueries {
             chores.append(.people(.eraseMessages(conversation, of: user)))
         }
         return chores
-    }
-
-    /// The deletion has just written to the account's shard, so that shard has the cluster's level.
-    private func departure(of user: UserID, from group: ConversationID) throws -> Command {
-        guard try level(of: shard(user.slot)) >= .careful else {
-            return .changeMembers(conversation: group, by: user, users: [user], role: nil)
-        }
-        return .people(.leave(group, user, heirs: try heirs(of: user, in: group)))
     }
 
     /// The next users of a shard whose chores are due, and the first whose time as a guest is over;
@@ -187,33 +180,5 @@ extension ChatQueries {
         // No grant is given more than an hour.
         let users = try due(.grants, in: shard, nowMs: nowMs, waitMaxMs: 2 * 3_600_000).map(\.id)
         return try users.compactMap { user in try view.grant(user).map { (user, $0) } }
-    }
-
-    /// Accounts of the first release that the directory lacks, among a bounded number of rows
-    /// from the key `first` on; and the key at which to go on, if any.
-    package func unlistedUsers(
-        slots: ClosedRange<Slot>, from first: [UInt8]?
-    ) throws -> (users: [UserID], next: [UInt8]?) {
-        let bounds = KeySchema.bounds(slots: slots)
-        var users: [UserID] = []
-        var next: [UInt8]?
-        var left = 4_096
-        try view.scan(.accounts, from: first ?? bounds.lower, to: bounds.upper, isReversed: false) {
-            key, value in
-            left -= 1
-            guard left > 0, users.count < Self.choresMax else {
-                next = [UInt8](key)
-                return false
-            }
-            guard let user = UserID(bytes: key.dropFirst(2).prefix(16)),
-                key.elementsEqual(KeySchema.profile(user))
-            else { return true }
-            let profile: ProfileRow = try view.row(.accounts, key, value: value)
-            let listed = ShardTable.usernames.key(
-                Array(profile.name.utf8) + [0] + user.bytes, in: shard(user.slot))
-            if !profile.name.isEmpty, try view.get(.meta, listed) == nil { users.append(user) }
-            return true
-        }
-        return (users, next)
     }
 }

@@ -6,13 +6,11 @@ extension Applier {
     mutating func perform(_ command: ProgramCommand, askedBy asker: UserID? = nil) throws
         -> CommandResult
     {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         switch command {
         case .asked(let asker, let command):
-            guard level >= .safe else { throw ServiceError.olderNodes }
             return try perform(command, askedBy: asker)
         case .admitBot(let new, var settings):
-            settings.knowsThreads = level >= .sturdy
+            settings.knowsThreads = !old.lacksThreads
             settings.tokenSeenBy = asker
             settings.urlChosenBy = settings.eventsURL == nil ? nil : asker
             try check(settings)
@@ -53,7 +51,6 @@ extension Applier {
 
     /// Carries out a command that may make bots members.
     mutating func perform(_ command: Command, withBots bots: [UserID]) throws -> CommandResult {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         for bot in bots { programs[bot] = .bot }
         defer { programs = [:] }
         return try perform(command)

@@ -4,7 +4,6 @@ import LSMTree
 /// Push subscriptions, and how far a shard's messages are pushed.
 extension Applier {
     mutating func perform(_ command: PushCommand) throws -> CommandResult {
-        guard level >= .discreet else { throw ServiceError.olderNodes }
         switch command {
         case .subscribe(let user, let device, let subscription):
             guard try rows.get(.accounts, KeySchema.device(user, device)) != nil else {

@@ -6,7 +6,6 @@ extension Applier {
     mutating func perform(
         _ change: RetentionChange, in conversation: ConversationID
     ) throws -> CommandResult {
-        guard level >= .discreet else { throw ServiceError.olderNodes }
         guard var head = try rows.head(conversation), try rows.deletion(conversation, head) == nil
         else {
             throw ServiceError(.notFound, "no such conversation")
@@ -29,12 +28,10 @@ extension Applier {
         case .expire(let expiry, let revision, let dueMs):
             try requireDue(revision, dueMs)
             try expire(expiry, in: conversation, &head, row)
-            if level >= .sturdy { try dropExpired(in: conversation, &head) }
+            if !old.keepsTombstones { try dropExpired(in: conversation, &head) }
         case .indexImports:
-            guard level >= .careful else { throw ServiceError.olderNodes }
             try indexImports(in: conversation, row)
         case .expireImports(let sentMs, let isOfFiles, let revision, let dueMs):
-            guard level >= .careful else { throw ServiceError.olderNodes }
             try requireDue(revision, dueMs)
             try expireImports(sentUpTo: sentMs, ofFiles: isOfFiles, in: conversation, &head)
         }
@@ -51,7 +48,7 @@ extension Applier {
         guard head.kind == .direct || member.role >= .admin else {
             throw ServiceError(.permissionDenied, "only an admin of a group sets its retention")
         }
-        if level < .careful || policy.shortens(from: before.choice, to: wanted),
+        if old.letsOnlyWritersLiftRetention || policy.shortens(from: before.choice, to: wanted),
             let refusal = try rows.objection(toWriter: user, in: conversation)
         {
             throw refusal

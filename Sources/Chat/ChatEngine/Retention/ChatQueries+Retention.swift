@@ -59,15 +59,6 @@ extension ChatQueries {
         return delay
     }
 
-    /// The command for a member's choice. Apply cannot read the policy, which lies in another
-    /// shard, so the command carries it.
-    package func choice(
-        _ choice: Retention, by user: UserID, in conversation: ConversationID
-    ) throws -> RetentionChange {
-        try level(of: shard(conversation.slot)) >= .careful
-            ? .chooseUnder(try retentionPolicy(), by: user, choice) : .choose(by: user, choice)
-    }
-
     /// The first conversations that are exempt, without those of a shard that is down: an operator
     /// must be able to change the policy then, too.
     package func exemptConversations() throws -> (ids: [ConversationID], isPartial: Bool) {
@@ -143,14 +134,7 @@ extension ChatQueries {
         let ranges = try [false, true].compactMap {
             try dueRange(ofFiles: $0, upTo: head.seq, received: received, terms)
         }
-        guard ranges.isEmpty, terms.row.nextToDrop(below: head.seq) != nil,
-            try level(of: shard(conversation.slot)) >= .sturdy
-        else { return ranges }
-        // An earlier release has left these tombstones. Any expiry drops some, also of nothing new.
-        let change = RetentionChange.expire(
-            Expiry(upTo: terms.row.textSeq, isOfFiles: false), revision: terms.row.revision,
-            dueMs: 0)
-        return [DueRange(command: .retention(conversation, change), uploads: [], isFull: true)]
+        return ranges.isEmpty ? oldTombstones(in: conversation, head, terms.row) : ranges
     }
 
     /// The next step of a conversation's deletion; nil if there is none.
@@ -168,7 +152,7 @@ extension ChatQueries {
     }
 
     /// What is due among the imported messages that lie behind newer ones, or the next step towards
-    /// their index. The commands need ``ShardLevel/careful``.
+    /// their index.
     package func dueImports(
         in conversation: ConversationID, wallMs: Milliseconds
     ) throws -> [DueRange] {

@@ -37,7 +37,6 @@ extension Applier {
     ///
     /// - Parameter delayMs: 0 ends a delay that is running. Nil begins none, and lets that go on.
     func setRetention(_ policy: RetentionPolicy, delayMs: Milliseconds?) throws {
-        guard delayMs == nil || level >= .careful else { throw ServiceError.olderNodes }
         let last = try rows.retentionDelay()
         let running = last.flatMap { innerMs < $0.untilMs ? $0.meanwhile : nil }
         let meanwhile = policy.keeping(whatIsKeptBy: try running ?? rows.retentionPolicy())

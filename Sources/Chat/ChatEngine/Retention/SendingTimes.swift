@@ -49,7 +49,7 @@ struct ShardTime {
             return nil
         }
         self.stamp = stamp
-        innerMs = stamp.after(CommandBatch(stampMs: wallMs, level: .discreet, [])).innerMs
+        innerMs = stamp.after(CommandBatch(stampMs: wallMs, level: .previous, [])).innerMs
     }
 
     /// The times of entries of a conversation in this shard.

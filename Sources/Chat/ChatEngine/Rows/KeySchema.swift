@@ -28,7 +28,7 @@ package enum KeySchema {
             .media, name: "media", filterPrefixLength: partitionBytes, isPointRead: true),
         KeyspaceOptions(.presence, name: "presence", isPointRead: true),
         KeyspaceOptions(.work, name: "work"),
-        // Release 0.4.0 reads the shards' levels here, to learn that it must not open the rest.
+        // Any release can read the shards' levels here, and so refuses later data unharmed.
         KeyspaceOptions(.meta, name: "meta", hasWordsInKeys: true, allowsZstd: false),
     ]
 

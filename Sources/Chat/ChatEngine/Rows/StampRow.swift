@@ -30,7 +30,7 @@ struct StampRow: StoredRow {
     func after(_ batch: CommandBatch) -> StampRow {
         var next = self
         next.level = max(batch.level, level)
-        guard next.level >= .discreet else {
+        if OldRules(next.level).hasOneTime {
             next.ms = max(batch.stampMs, ms)
             next.innerMs = next.ms
             return next
@@ -53,7 +53,7 @@ struct StampRow: StoredRow {
         return next
     }
 
-    /// Whether the next batch, from level 2 on, puts the time right for a clock that says `nowMs`.
+    /// Whether the next batch puts the time right for a clock that says `nowMs`.
     func isAhead(of nowMs: Milliseconds) -> Bool { ms > nowMs &+ Self.slightFallMs }
 
     /// Whether much that was written before now has quite another time than at `last`.
@@ -67,7 +67,7 @@ struct StampRow: StoredRow {
         row.innerMs = row.ms
         if reader.remaining == 0 { return row }
         row.level = ShardLevel(rawValue: try reader.readByte())
-        guard row.level > .first else { throw DecodeError.invalid(offset: 2, what: "level") }
+        if OldRules(row.level).hasOneTime { throw DecodeError.invalid(offset: 2, what: "level") }
         row.innerMs = try reader.readVarint()
         row.falls = try ClockFalls(&reader)
         row.turn = 1 &+ (try RowFormat.readRest(&reader) ?? 0)
@@ -76,7 +76,7 @@ struct StampRow: StoredRow {
 
     func write(to writer: inout ByteWriter) {
         writer.write(varint: ms)
-        guard level > .first else { return }
+        if OldRules(level).hasOneTime { return }
         writer.write(level.rawValue)
         writer.write(varint: innerMs)
         falls.write(&writer)

@@ -4,7 +4,6 @@ import LSMTree
 /// The rules of the second factor. A wrong code is the one refusal that writes a row: its count.
 extension Applier {
     mutating func perform(_ change: SecondFactorChange, of user: UserID) throws -> CommandResult {
-        guard level >= .sturdy else { throw ServiceError.olderNodes }
         var row = try rows.secondFactor(user)
         var result = CommandResult.done
         switch change {
@@ -30,7 +29,7 @@ extension Applier {
             if try use(proof, &row) {
                 row.turnOff()
             } else {
-                if level >= .safe { row.wrongToTurnOff.add(at: stampMs) }
+                if level.countsCodesApart { row.wrongToTurnOff.add(at: stampMs) }
                 result = .refused(.wrongCode)
             }
         case .remove:
@@ -44,7 +43,7 @@ extension Applier {
 
     /// Ends the pause that somebody has caused who knew the old password.
     func forgiveWrongCodes(of user: UserID, isReset: Bool) throws {
-        guard level >= .sturdy else { return }
+        if old.lacksSecondFactors { return }
         let before = try rows.secondFactor(user)
         var row = before
         row.wrong = WrongCodes()

@@ -35,7 +35,7 @@ struct SecondFactorRow: StoredRow {
     var usedSteps: [UInt64] = []
     /// The wrong codes since the last right one.
     var wrong = WrongCodes()
-    /// Those that tried to turn the factor off, from ``ShardLevel/safe`` on. Whoever may try that
+    /// Those that tried to turn the factor off, from level 5 on. Whoever may try that
     /// can also change the password, so only an operator's reset forgives them.
     var wrongToTurnOff = WrongCodes()
 

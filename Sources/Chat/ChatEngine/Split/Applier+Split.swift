@@ -27,7 +27,6 @@ extension Applier {
     }
 
     mutating func perform(_ step: Split.Step, of split: Split) throws -> CommandResult {
-        guard level >= .careful else { throw ServiceError.olderNodes }
         let isNew = !split.isFinished && split.child > splits.splits.last?.child ?? 0
         switch step {
         case .reserve where isNew: splits.splits = [split]

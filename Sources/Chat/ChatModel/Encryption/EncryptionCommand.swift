@@ -1,6 +1,6 @@
 package import Bytes
 
-/// A ``Command`` about identities and key epochs. All need ``ShardLevel/careful``.
+/// A ``Command`` about identities and key epochs.
 ///
 /// Apply does no cryptography and cannot read other partitions. So the node that proposes a command
 /// has checked its points and its signature, and has looked up the identities that it relies on.

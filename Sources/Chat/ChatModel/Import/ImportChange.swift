@@ -1,7 +1,7 @@
 package import Bytes
 
 /// A ``Command`` that brings a part of another program's history into a conversation. It changes
-/// nothing the second time. Needs ``ShardLevel/discreet``.
+/// nothing the second time.
 package enum ImportChange: Equatable, Sendable {
     /// Founds the conversation if it is new, and adds those who have never been members.
     case open(ImportedConversation)
@@ -124,7 +124,7 @@ package struct ImportedMessage: Equatable, Sendable {
             var message = Self(
                 author: Author(user: try reader.readID(), cid: try reader.readID()),
                 atMs: try reader.readVarint(), content: try MessageContent(from: &reader))
-            // Only plain conversations take imports, and older nodes could not read the command.
+            // Only plain conversations take imports.
             guard !message.content.isEncrypted, !message.content.isInThread else {
                 throw .invalid(offset: reader.offset, what: "imported content")
             }

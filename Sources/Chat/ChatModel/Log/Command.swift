@@ -78,19 +78,6 @@ package enum Command: Equatable, Sendable {
     /// The command, with the bots that it names if there are any.
     package func with(bots: [UserID]) -> Command { bots.isEmpty ? self : .withBots(bots, self) }
 
-    /// Whether it has a part that came with threads, which nodes below level 4 cannot read.
-    package var needsThreads: Bool {
-        switch self {
-        case .message(_, _, _, .send(let content)): content.isInThread
-        case .markPart, .setRule(_, _, .openPast): true
-        case .people(.setOwn(_, _, let change?)): change.unreadFrom != nil
-        case .imported(_, .open(let conversation)): conversation.isOpen
-        case .imported(_, .messages(let messages)): messages.contains(where: \.isInThread)
-        case .held(_, let command), .withBots(_, let command): command.needsThreads
-        default: false
-        }
-    }
-
     /// Whether it may end a device's right to ask, which nodes check against their own rows.
     package var withdrawsAccess: Bool {
         switch self {

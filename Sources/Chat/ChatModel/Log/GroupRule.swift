@@ -6,8 +6,7 @@ package enum GroupRule: Equatable, Sendable {
     case open(Bool)
     /// Only admins and owners write.
     case adminsOnly(Bool)
-    /// All members, present and later ones, read from the first entry. It needs
-    /// ``ShardLevel/sturdy``.
+    /// All members, present and later ones, read from the first entry.
     case openPast
 
     /// Twice the number of the switch, plus 1 if it is on.

@@ -1,7 +1,6 @@
 import Bytes
 
-/// A member's mark on a part of a conversation, which leaves the other parts as they are. It needs
-/// ``ShardLevel/sturdy``.
+/// A member's mark on a part of a conversation, which leaves the other parts as they are.
 package enum MarkChange: Equatable, Sendable {
     /// Moves the marks of the conversation, and reads no thread.
     case conversation(delivered: EntrySequence, read: EntrySequence)

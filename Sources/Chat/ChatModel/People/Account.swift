@@ -56,9 +56,9 @@ package struct Account: Equatable, Sendable {
     package var isOperator = false
     /// They have answered a client's offer to set up encryption, so no device repeats it.
     package var wasOfferedEncryption = false
-    /// An import imposes it on the guests of another program. Needs ``ShardLevel/safe``.
+    /// An import imposes it on the guests of another program.
     package var restriction = Restriction.undecided
-    /// It has lost an operator's rights, at ``ShardLevel/safe`` or later.
+    /// It has lost an operator's rights, at level 5 or later.
     package var wasOperator = false
     /// Its last ``Dismissal`` was to keep the bots and webhooks whose secrets it knows.
     package var sparesPrograms = false

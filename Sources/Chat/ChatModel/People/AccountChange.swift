@@ -23,12 +23,10 @@ package enum AccountChange: Equatable, Sendable {
     case renewGrant(Grant?, dueMs: Milliseconds)
     /// Gives an imported account its first password.
     case takeOver(credential: [UInt8])
-    /// Needs ``ShardLevel/sturdy``.
     case setEncryptionOffered(Bool)
-    /// Dismisses it, but keeps the bots and webhooks whose secrets it knows. Needs
-    /// ``ShardLevel/safe``.
+    /// Dismisses it, but keeps the bots and webhooks whose secrets it knows.
     case sparingPrograms(Dismissal)
-    /// Imposes or lifts the ``Account/restriction``. Needs ``ShardLevel/safe``.
+    /// Imposes or lifts the ``Account/restriction``.
     case setRestricted(Bool)
 
     init(from reader: inout ByteReader) throws(DecodeError) {

@@ -12,8 +12,7 @@ package struct OwnSettings: Equatable, Sendable {
     package var isMarkedUnread: Bool?
     /// Text that they have not sent yet.
     package var draft: String?
-    /// When the draft was last edited, so that the later of two devices' drafts can win. It needs
-    /// ``ShardLevel/careful``.
+    /// When the draft was last edited, so that the later of two devices' drafts can win.
     package var draftAtMs: Milliseconds?
     /// The name of the section of their list in which it stands; empty for none.
     package var section: String?
@@ -21,7 +20,7 @@ package struct OwnSettings: Equatable, Sendable {
     package var saved: [EntrySequence] = []
     /// Only in a change: the messages that are no longer saved.
     package var unsaved: [EntrySequence] = []
-    /// The message from which they want to read again; 0 for none. It needs ``ShardLevel/sturdy``.
+    /// The message from which they want to read again; 0 for none.
     package var unreadFrom: EntrySequence?
     /// Counts the changes of their marks in threads and on mentions, so that their other devices
     /// ask again; 0 in a change.
@@ -32,7 +31,7 @@ package struct OwnSettings: Equatable, Sendable {
     /// Most saved messages of one user in one conversation.
     package static let savedMax = 1_000
 
-    /// Whether it has a section or saved messages, which need ``ShardLevel/careful``.
+    /// Whether it has a section or saved messages.
     package var isSorting: Bool { section != nil || !saved.isEmpty || !unsaved.isEmpty }
 
     /// Nothing is set.

@@ -1,7 +1,6 @@
 import Bytes
 
-/// A ``Command`` about who is in and who may reach whom. All need ``ShardLevel/discreet``, and
-/// those after ``server(_:)`` need ``ShardLevel/careful``.
+/// A ``Command`` about who is in and who may reach whom.
 package enum PeopleCommand: Equatable, Sendable {
     /// Registers a user whose account differs from the defaults. Partition: the user.
     case admit(NewAccount, Account)
@@ -33,7 +32,7 @@ package enum PeopleCommand: Equatable, Sendable {
     /// Does the next step of that, which blanks entries up to a seq, or with 0 dismisses members.
     /// Partition: the conversation.
     case purge(ConversationID, upTo: EntrySequence)
-    /// Needs ``ShardLevel/sturdy``. Partition: the user.
+    /// Partition: the user.
     case secondFactor(UserID, SecondFactorChange)
 
     var slot: Slot {

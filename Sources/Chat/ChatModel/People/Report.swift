@@ -33,7 +33,6 @@ package struct Report: Equatable, Sendable {
     package var conversation: ConversationID?
     /// That message, or 0.
     package var seq: EntrySequence = 0
-    /// Needs ``ShardLevel/careful``.
     package var copy: Copy?
 }
 

@@ -1,6 +1,6 @@
 package import Bytes
 
-/// A change to the second factor of an account. All need ``ShardLevel/sturdy``.
+/// A change to the second factor of an account.
 ///
 /// Apply does no cryptography, so the node has compared the code. It proposes wrong codes too: only
 /// the log can count the tries of all nodes, and use a code up once.

@@ -16,15 +16,13 @@ package enum ServerChange: Equatable, Sendable {
     /// Revokes all that a user has made.
     case revokeInvitations(of: UserID)
     case setRetention(RetentionPolicy)
-    /// Sets the policy, but keeps for so long what is kept now. Needs ``ShardLevel/careful``.
+    /// Sets the policy, but keeps for so long what is kept now.
     case delayRetention(RetentionPolicy, byMs: Milliseconds)
-    /// Needs ``ShardLevel/careful``.
     case expireReportCopies
-    /// Whether an open server asks for invitations. Needs ``ShardLevel/careful``.
+    /// Whether an open server asks for invitations.
     case requireInvitation(Bool)
-    /// Needs ``ShardLevel/sturdy``.
     case requireSecondFactor(SecondFactorRequirement)
-    /// Notes that an operator gets to see these codes. Needs ``ShardLevel/safe``.
+    /// Notes that an operator gets to see these codes.
     case showInvitations([InvitationID], to: UserID)
 
     init(from reader: inout ByteReader) throws(DecodeError) {

@@ -1,6 +1,6 @@
 import Bytes
 
-/// A ``Command`` about webhooks and bots. All need ``ShardLevel/careful``.
+/// A ``Command`` about webhooks and bots.
 ///
 /// A program has one device, whose id is the hash of its secret. So whatever signs a device out
 /// also ends a program's token.
@@ -22,7 +22,7 @@ package enum ProgramCommand: Equatable, Sendable {
     /// The bot has had the events of all entries up to this one. Partition: the conversation.
     case moveCursor(ConversationID, UserID, EntrySequence)
     /// One of `admitBot`, `changeBot` and `renewToken`, with the operator's account that asks, or
-    /// ``UserID/server`` for the operator's token. Needs ``ShardLevel/safe``.
+    /// ``UserID/server`` for the operator's token.
     indirect case asked(by: UserID, ProgramCommand)
 
     var slot: Slot {

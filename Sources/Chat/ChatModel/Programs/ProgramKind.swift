@@ -54,7 +54,7 @@ package struct BotSettings: Equatable, Sendable {
     /// in the form of release 0.4.0, for which it may have been written.
     package var knowsThreads = false
     /// Who was given its present token: an account, or ``UserID/server`` for the operator's token.
-    /// Nil if that happened before ``ShardLevel/safe``, so that any operator may have.
+    /// Nil if that happened before level 5, so that any operator may have.
     package var tokenSeenBy: UserID?
     /// Who chose ``eventsURL``, in the same way.
     package var urlChosenBy: UserID?

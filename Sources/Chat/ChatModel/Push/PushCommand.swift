@@ -1,6 +1,6 @@
 import Bytes
 
-/// A ``Command`` about Web Push. All need ``ShardLevel/discreet``.
+/// A ``Command`` about Web Push.
 package enum PushCommand: Equatable, Sendable {
     /// Gives a device its one subscription. Partition: the user.
     case subscribe(UserID, DeviceID, PushSubscription)

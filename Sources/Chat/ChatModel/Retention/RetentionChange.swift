@@ -1,7 +1,6 @@
 package import Bytes
 
-/// A ``Command`` about the retention of one conversation. All need ``ShardLevel/discreet``, and
-/// those about imports ``ShardLevel/careful``.
+/// A ``Command`` about the retention of one conversation.
 package enum RetentionChange: Equatable, Sendable {
     /// Replaces the members' choice.
     case choose(by: UserID, Retention)

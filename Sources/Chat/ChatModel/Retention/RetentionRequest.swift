@@ -48,8 +48,8 @@ package struct RetentionForecast: Codable, Equatable, Sendable {
     package var files = 0
     /// Conversations that would lose something.
     package var conversations = 0
-    /// Whether all nodes can let a policy wait.
-    package var canDelay = false
+    /// Always true. Clients of the protocol ask for it.
+    package var canDelay: Bool = true
     /// Where the next part begins; nil after the last.
     package var cursor: String?
 
@@ -60,6 +60,6 @@ package struct RetentionForecast: Codable, Equatable, Sendable {
         messages &+= part.messages
         files &+= part.files
         conversations &+= part.conversations
-        (canDelay, cursor) = (part.canDelay, part.cursor)
+        cursor = part.cursor
     }
 }

@@ -92,18 +92,13 @@ package protocol BotPort: Sendable {
 
 /// Where a program's reply goes.
 package struct ReplyPlace: Sendable {
-    /// The message that the program has named.
-    package let named: MessageStamp
-    /// The root of its thread; nil while the cluster has no threads, so that a reply quotes it.
-    package let root: MessageStamp?
+    /// The root of the thread of the message that the program has named.
+    package let root: MessageStamp
 
-    package init(named: MessageStamp, root: MessageStamp?) {
-        (self.named, self.root) = (named, root)
-    }
+    package init(root: MessageStamp) { self.root = root }
 
     /// Makes a message that reply.
     package func put(_ content: inout MessageContent, isAlsoInConversation: Bool) {
-        guard let root else { return content.replyTo = named.seq }
         content.thread = ThreadLink(root: root.seq, isAlsoInConversation: isAlsoInConversation)
     }
 }

@@ -62,8 +62,6 @@ final class ApplyLoop: @unchecked Sendable {
         case installed([ShardPosition])
         /// What was erased is to leave the tables now.
         case purge
-        /// Tables may use zstd from the cut on that holds what is applied.
-        case allowZstd
         /// What is applied is to be in tables now.
         case flush(Answer<Void>)
         case tick
@@ -156,7 +154,6 @@ final class ApplyLoop: @unchecked Sendable {
             case .compare(let node, let marks): compare(marks, of: node)
             case .installed(let positions): noteInstalled(positions)
             case .purge: isPurgeWanted = true
-            case .allowZstd: files.tree.allowZstd(from: files.tree.lastSequence)
             case .flush(let answer): flush(answer)
             case .tick: tick()
             }

@@ -114,7 +114,7 @@ extension ConsensusLoop {
     private func keep(_ shard: GroupID, _ replica: Replica) -> Bool {
         let (map, configuration) = (cluster.map, replica.configuration)
         if configuration.isJoint { return true }
-        // Labels that only this node's file has take no vote away: older releases may still run.
+        // Labels that only this node's file has take no vote away.
         let kept = map.layout == nil ? configuration.voters.map(ReplicaName.node(of:)) : []
         let wanted = cluster.layout.voters + kept
         let holders = map.staying.filter { map.isHolder($0, ofShard: shard, in: router.map) }
@@ -162,7 +162,7 @@ extension ConsensusLoop {
     {
         let (map, layout) = (cluster.map, cluster.layout)
         // Other nodes may have other labels in their files, and would hand the shard back.
-        guard map.isPlain || map.layout != nil else { return false }
+        guard map.isUniform || map.layout != nil else { return false }
         guard let preferred = layout.leaders.dropFirst(Int(shard)).first?.node,
             preferred != cluster.node, tickCount >= membership.moved[shard, default: 0]
         else { return false }

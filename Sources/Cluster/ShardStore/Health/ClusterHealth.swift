@@ -4,7 +4,6 @@ package import Replication
 /// The ``Health`` of a node and of the peers that it hears, and what follows from them together.
 package struct ClusterHealth: Sendable {
     private let own: NodeNumber
-    /// A peer that runs an older release tells none.
     private let nodes: [NodeNumber: Health]
     /// The nodes of the map that run, since this node or one of its peers reaches them.
     package let alive: Set<NodeNumber>

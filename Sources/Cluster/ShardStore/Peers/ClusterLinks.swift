@@ -40,8 +40,8 @@ package final class ClusterLinks: Sendable {
         /// The nodes that each peer was heard to reach, with the fingerprints that they had then.
         var acquaintances: [NodeNumber: [NodeNumber: [UInt8]]] = [:]
         var holdingChanges = 0
-        /// The highest by which a shard goes here.
-        var level = ShardLevel.first
+        /// The highest by which a shard goes here, or the lowest that is written.
+        var level: ShardLevel
     }
 
     private let own: PeerHello
@@ -65,7 +65,9 @@ package final class ClusterLinks: Sendable {
         isAlone = nodes.count <= 1 && port == nil
         let map = ClusterMap(epoch: 1, nodes: nodes)
         state = Mutex(
-            State(map: map, layout: Planner.layout(of: map, shards: shards), shards: shards))
+            State(
+                map: map, layout: Planner.layout(of: map, shards: shards), shards: shards,
+                level: ShardLevel(rawValue: own.level).floor))
     }
 
     /// Those of a store that has no peers.
@@ -117,14 +119,8 @@ package final class ClusterLinks: Sendable {
     /// Who should vote and lead under the present map.
     package var layout: ShardLayout { state.withLock { $0.layout } }
 
-    /// The nodes of which a majority counts: all of a plain map, and otherwise those that should
-    /// vote. Beside older releases all nodes vote, whatever labels this node's file has.
-    package var voters: [NodeNumber] {
-        state.withLock { state in
-            let doAllVote = state.map.isPlain || state.map.layout == nil && state.level < .careful
-            return doAllVote ? state.map.nodes.map(\.number) : state.layout.voters
-        }
-    }
+    /// The nodes of which a majority counts.
+    package var voters: [NodeNumber] { state.withLock { $0.layout.voters } }
 
     /// The same for the shard of a slot.
     package func voters(at slot: Slot) -> [NodeNumber] {
@@ -155,7 +151,7 @@ package final class ClusterLinks: Sendable {
             if PlantedBug.promoteWithoutFiles.isOn { return true }
         #endif
         return state.withLock {
-            $0.map.isPlain || !$0.layout.sets.isEmpty || $0.filled.contains(node)
+            $0.map.isUniform || !$0.layout.sets.isEmpty || $0.filled.contains(node)
         }
     }
 
@@ -169,9 +165,9 @@ package final class ClusterLinks: Sendable {
         }
     }
 
-    /// Whether the programs of this node and of another both know a level, and so its frames.
-    package func shares(_ level: ShardLevel, with node: NodeNumber) -> Bool {
-        newest >= level && peer(node)?.newest ?? .first >= level
+    /// The highest level that the programs of this node and of another both know.
+    package func level(with node: NodeNumber) -> ShardLevel {
+        min(newest, peer(node)?.newest ?? .previous)
     }
 
     /// Goes by another map from now on; false when it is not newer.
@@ -288,15 +284,6 @@ package final class ClusterLinks: Sendable {
         return port.send(bytes, to: node)
     }
 
-    /// Sends gossip to every node that is connected, with as much of it as that node can read.
-    func tellAll(_ gossip: Gossip) {
-        var older = gossip
-        older.health = nil
-        for node in connected {
-            _ = send(.gossip(shares(.sturdy, with: node) ? gossip : older), to: node)
-        }
-    }
-
     /// Sends a frame to every node that is connected.
     func tellAll(_ frame: PeerFrame) { tellAll(frame.encoded) }
 
@@ -346,7 +333,7 @@ package final class ClusterLinks: Sendable {
         state.withLock { state in
             state.peers[node]?.gossip = gossip
             for other in state.map.nodes
-            where gossip.health?.reached.contains(other.number) ?? true {
+            where gossip.health.reached.contains(other.number) {
                 state.acquaintances[node, default: [:]][other.number] = other.fingerprint
             }
             state.peers[node]?.clockOffsetMs =

@@ -15,9 +15,7 @@ package struct Gossip: Equatable, Sendable {
     var wallMs: Milliseconds
     /// Which map of the cluster it goes by.
     var mapEpoch: UInt64
-    /// Nil between nodes of which one does not know level 4.
-    package var health: Health?
-    /// It travels only with ``health``.
+    package var health: Health = Health()
     package var backupDuty: BackupDuty = .declined
 }
 

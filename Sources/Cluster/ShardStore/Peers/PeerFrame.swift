@@ -27,7 +27,7 @@ enum PeerFrame: Equatable, Sendable {
     /// True for frames of the store.
     static func isOwn(_ bytes: [UInt8]) -> Bool {
         switch bytes.first ?? 0 {
-        case 3...10, 13...15, 20, streamedChunkKind: true
+        case 3...8, 10, 13...15, 20, chunkKind: true
         default: false
         }
     }
@@ -90,8 +90,8 @@ struct SnapshotChunk: Equatable, Sendable {
     var isFinished: Bool
     /// Rows as the tree packs them.
     var rows: [UInt8]
-    /// In a stream: the key that these rows follow, so that a lost chunk is noticed.
-    var previousKey: [UInt8]?
-    /// In a stream: the shard's children.
+    /// The key that these rows follow, so that a lost chunk is noticed.
+    var previousKey: [UInt8] = []
+    /// The shard's children.
     var offspring = Offspring()
 }

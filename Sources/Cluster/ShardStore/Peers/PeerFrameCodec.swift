@@ -8,7 +8,7 @@ extension PeerFrame {
     /// Bytes of this kind's frame up to its messages.
     static let raftKind: UInt8 = 3
     /// Kinds this high travel on the bulk connection, where they delay no heartbeat.
-    static let streamedChunkKind: UInt8 = 38
+    static let chunkKind: UInt8 = 38
 
     func encoded() -> [UInt8] {
         var writer = ByteWriter(capacity: 64)
@@ -56,8 +56,7 @@ extension PeerFrame {
             writer.write(varint: UInt64(gossip.groupsLed))
             writer.write(varint: gossip.wallMs)
             writer.write(varint: gossip.mapEpoch)
-            guard let health = gossip.health else { break }
-            health.write(to: &writer)
+            gossip.health.write(to: &writer)
             writer.write(gossip.backupDuty.rawValue)
         case .holdings(let report):
             writer.write(UInt8(20))
@@ -97,7 +96,7 @@ extension PeerFrame {
     }
 
     private static func write(_ chunk: SnapshotChunk, _ writer: inout ByteWriter) {
-        writer.write(chunk.previousKey == nil ? 9 : streamedChunkKind)
+        writer.write(chunkKind)
         for field in [UInt64(chunk.shard), chunk.export, chunk.index, chunk.term] {
             writer.write(varint: field)
         }
@@ -107,8 +106,7 @@ extension PeerFrame {
         writer.write(chunk.range)
         writer.write(flag: chunk.isFinished)
         writer.write(prefixed: chunk.rows)
-        guard let key = chunk.previousKey else { return }
-        writer.write(prefixed: key)
+        writer.write(prefixed: chunk.previousKey)
         chunk.offspring.write(to: &writer)
     }
 
@@ -135,8 +133,7 @@ extension PeerFrame {
                         shard: try readShard(&reader), export: try reader.readVarint(),
                         keyspace: try reader.readByte(), range: try reader.readByte(),
                         lastKey: try reader.readPrefixedBytes()))
-            case 9: .snapshotChunk(try readChunk(&reader, isStreamed: false))
-            case streamedChunkKind: .snapshotChunk(try readChunk(&reader, isStreamed: true))
+            case chunkKind: .snapshotChunk(try readChunk(&reader))
             case 10:
                 .snapshotRefused(
                     shard: try readShard(&reader), export: try reader.readVarint())
@@ -154,7 +151,6 @@ extension PeerFrame {
             load: Double(min(1_000_000, try reader.readVarint())) / 1_000_000,
             isReady: try reader.readFlag(), groupsLed: try reader.readCount(),
             wallMs: try reader.readVarint(), mapEpoch: try reader.readVarint())
-        if reader.remaining == 0 { return gossip }
         gossip.health = try Health(from: &reader)
         guard let duty = BackupDuty(rawValue: try reader.readByte()) else {
             throw DecodeError.invalid(offset: reader.offset - 1, what: "duty of backups")
@@ -201,7 +197,7 @@ extension PeerFrame {
         return ReadAnswer(shard: shard, index: index == 0 ? nil : index - 1)
     }
 
-    private static func readChunk(_ reader: inout ByteReader, isStreamed: Bool) throws
+    private static func readChunk(_ reader: inout ByteReader) throws
         -> SnapshotChunk
     {
         var chunk = SnapshotChunk(
@@ -210,8 +206,8 @@ extension PeerFrame {
             hash: try reader.readFixed(), configuration: try reader.readPrefixedBytes(),
             keyspace: try reader.readByte(), range: try reader.readByte(),
             isFinished: try reader.readFlag(), rows: try reader.readPrefixedBytes(),
-            previousKey: isStreamed ? try reader.readPrefixedBytes() : nil)
-        if isStreamed { chunk.offspring = try Offspring(of: chunk.shard, from: &reader) }
+            previousKey: try reader.readPrefixedBytes())
+        chunk.offspring = try Offspring(of: chunk.shard, from: &reader)
         return chunk
     }
 

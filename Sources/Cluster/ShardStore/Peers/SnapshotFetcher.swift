@@ -40,10 +40,9 @@ final class SnapshotFetcher: @unchecked Sendable {
         var askedMs: Milliseconds = 0
         var tries = 0
 
-        /// A stream's chunks also come during a pause, which holds back only the next question.
+        /// Chunks also come during a pause, which holds back only the next question.
         func awaits(_ chunk: SnapshotChunk) -> Bool {
-            guard let key = chunk.previousKey else { return phase == .asked }
-            return phase != .installing && key == cursor.lastKey
+            phase != .installing && chunk.previousKey == cursor.lastKey
         }
     }
 

@@ -40,8 +40,6 @@ final class SnapshotSource: @unchecked Sendable {
     /// Pins the state of a shard, on the apply lane, and answers it.
     private let pin: Pin
     private let send: @Sendable (PeerFrame, NodeNumber) -> Void
-    /// Whether a node takes chunks that it has not asked for yet.
-    private let takesStream: @Sendable (NodeNumber) -> Bool
     private let failed: @Sendable (StoreFailure) -> Void
     private var exports: [Export] = []
     /// Which shard is being pinned for a node.
@@ -53,7 +51,6 @@ final class SnapshotSource: @unchecked Sendable {
         owners: SlotOwners, keyspaces: [KeyspaceOptions], clock: any Clock, lane: any Lane,
         firstExport: UInt64, pin: @escaping Pin,
         send: @escaping @Sendable (PeerFrame, NodeNumber) -> Void,
-        takesStream: @escaping @Sendable (NodeNumber) -> Bool = { _ in false },
         failed: @escaping @Sendable (StoreFailure) -> Void
     ) {
         self.owners = owners
@@ -62,7 +59,6 @@ final class SnapshotSource: @unchecked Sendable {
         self.lane = lane
         self.pin = pin
         self.send = send
-        self.takesStream = takesStream
         self.failed = failed
         nextExport = firstExport
     }
@@ -131,8 +127,7 @@ final class SnapshotSource: @unchecked Sendable {
         // Otherwise the receiver wants another shard by now.
         guard pinning[node] == cursor.shard else { return }
         pinning[node] = nil
-        // An older release would take a part of a shard for the whole.
-        guard let pinned, pinned.offspring.splits.isEmpty || takesStream(node) else {
+        guard let pinned else {
             return refuse(cursor, node)
         }
         nextExport += 1
@@ -152,19 +147,18 @@ final class SnapshotSource: @unchecked Sendable {
     }
 
     private func answer(_ cursor: SnapshotCursor, _ place: Int) {
-        let isStreamed = takesStream(exports[place].node)
         exports[place].endMs = max(exports[place].endMs, nowMs + StoreLimits.exportGraceMs)
         exports[place].window.noteAsked(cursor, nowMs: nowMs)
         while let next = exports[place].window.next {
-            let lastKey = sendChunk(at: next, place, isStreamed: isStreamed)
+            let lastKey = sendChunk(at: next, place)
             exports[place].window.noteSent(upTo: lastKey)
         }
     }
 
     /// Returns the chunk's last key if the stream goes on behind it.
-    private func sendChunk(at cursor: SnapshotCursor, _ place: Int, isStreamed: Bool) -> [UInt8]? {
+    private func sendChunk(at cursor: SnapshotCursor, _ place: Int) -> [UInt8]? {
         let (export, ranges) = (exports[place], exports[place].ranges)
-        guard cursor.shard == export.position.shard, isStreamed || export.offspring.splits.isEmpty,
+        guard cursor.shard == export.position.shard,
             let keyspace = keyspaces.first(where: { $0.keyspace.rawValue == cursor.keyspace }),
             Int(cursor.range) < ranges.count
         else {
@@ -194,7 +188,7 @@ final class SnapshotSource: @unchecked Sendable {
                         configuration: position.configuration.encoded(),
                         keyspace: cursor.keyspace, range: cursor.range,
                         isFinished: chunk.isFinished, rows: chunk.packed,
-                        previousKey: isStreamed ? cursor.lastKey : nil, offspring: export.offspring)
+                        previousKey: cursor.lastKey, offspring: export.offspring)
                 ),
                 export.node)
             let isLast =
@@ -202,8 +196,7 @@ final class SnapshotSource: @unchecked Sendable {
                 && cursor.keyspace == keyspaces.last?.keyspace.rawValue
             exports[place].endMs =
                 nowMs + (isLast ? StoreLimits.exportGraceMs : StoreLimits.exportIdleMs)
-            return isStreamed && !chunk.isFinished
-                ? try SnapshotFetcher.ends(of: chunk.packed)?.last : nil
+            return chunk.isFinished ? nil : try SnapshotFetcher.ends(of: chunk.packed)?.last
         } catch {
             failed(.tree(error))
             return nil

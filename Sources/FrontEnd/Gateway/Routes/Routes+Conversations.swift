@@ -105,11 +105,6 @@ extension Routes {
                 node.downloads.openBlob(.user(picture, identity), answer: $0)
             }
         }
-        if patch.rules.contains(.openPast) {
-            // This mark changes nothing, and is refused like the past while there are older nodes.
-            let nothing = MarkChange.conversation(delivered: 0, read: 0)
-            _ = try await submit(.markPart(id, nothing), by: identity, context)
-        }
         // An encrypted group refuses to open its history, and so that comes before any other rule.
         let isFirst = { (rule: GroupRule) in
             [.open(true), .openHistory(true), .openPast].contains(rule)

@@ -164,7 +164,7 @@ extension Methods {
         guard let place = try await place(of: arguments.messageStamp("thread_ts"), in: channel)
         else { throw Arguments.invalid("thread_ts", "is no message here") }
         place.put(&content, isAlsoInConversation: arguments.isTrue("reply_broadcast"))
-        return place.root ?? place.named
+        return place.root
     }
 
     private func submit(

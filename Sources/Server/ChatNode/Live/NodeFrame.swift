@@ -120,7 +120,8 @@ enum NodeFrame: Equatable, Sendable {
         let isTold = reader.remaining > 0
         let stored: UInt16 = isTold ? try reader.readFixed() : 0
         let level = reader.remaining > 0 ? ShardLevel(rawValue: try reader.readByte()) : nil
-        guard let dataShards = Formation.dataShards(stored: stored), level ?? .safe >= .safe,
+        guard let dataShards = Formation.dataShards(stored: stored),
+            level?.isToldInFormation != false,
             stored != Formation.firstDataShards, isTold == (stored > 0 || level != nil)
         else { throw DecodeError.invalid(offset: place, what: "number of shards") }
         var formation = Formation(

@@ -41,7 +41,7 @@ struct PeerFrames: Sendable {
             switch decoded {
             case .formationAsk:
                 var formation = formation
-                if !cluster.shares(.safe, with: node) { formation.level = nil }
+                if !cluster.level(with: node).isToldInFormation { formation.level = nil }
                 _ = cluster.send(NodeFrame.formation(formation).encoded(), to: node)
             case .formation: break
             case .presence, .leasesAsk, .leases, .subscribe, .views: live.take(decoded, from: node)

@@ -28,15 +28,8 @@ struct LastSeenWriter: Sendable {
             shards.shard(of: $0.user.slot)
         }
         for (_, batch) in batches.sorted(by: { $0.key < $1.key }) {
-            let commands: [Command] =
-                shards.level.partitionsPresence
-                ? [.setLastSeenBatch(batch)]
-                : batch.map { .setLastSeen(user: $0.user, atMs: $0.atMs) }
-            let tally = Tally(commands.count) { isStored in
-                shards.live.runCompletion { done(batch, isStored) }
-            }
-            for command in commands {
-                shards.propose(command) { tally.count(if: $0 == .success(.done)) }
+            shards.propose(.setLastSeenBatch(batch)) { result in
+                shards.live.runCompletion { done(batch, result == .success(.done)) }
             }
         }
     }

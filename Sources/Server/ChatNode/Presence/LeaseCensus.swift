@@ -23,7 +23,7 @@ struct LeaseCensus {
         ticks >= Self.ticksMax
             || unheard.allSatisfy { node in
                 guard let peer = cluster.peer(node) else { return ticks >= Self.absentTicksMax }
-                return !peer.isConnected || !cluster.shares(.careful, with: node)
+                return !peer.isConnected
             }
     }
 
@@ -37,7 +37,7 @@ struct LeaseCensus {
     }
 
     func ask(_ node: NodeNumber) {
-        guard unheard.contains(node), cluster.shares(.careful, with: node) else { return }
+        guard unheard.contains(node) else { return }
         _ = cluster.send(NodeFrame.leasesAsk.encoded(), to: node)
     }
 }

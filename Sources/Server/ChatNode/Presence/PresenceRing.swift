@@ -17,10 +17,10 @@ struct PresenceRing: Sendable {
     private let own: NodeNumber
     private let zones: [NodeNumber: String]
 
-    init(_ map: ClusterMap, level: ShardLevel, own: NodeNumber) {
+    init(_ map: ClusterMap, own: NodeNumber) {
         self.own = own
         nodes = map.nodes.map(\.number)
-        isPartitioned = level.partitionsPresence && nodes.count > Self.ownerCount
+        isPartitioned = nodes.count > Self.ownerCount
         zones = Dictionary(uniqueKeysWithValues: map.nodes.map { ($0.number, $0.site.fullZone) })
         let text = map.nodes.map { "\($0.number) \($0.site.fullZone)\n" }.joined()
         tag = isPartitioned ? Checksum.xxh3(Array(text.utf8)) : 0

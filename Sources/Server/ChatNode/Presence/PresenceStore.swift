@@ -55,7 +55,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
             limits: PresenceLimits(limits: limits), startingAt: shards.monotonicMs)
         writer = LastSeenWriter(shards: shards)
         remote = RemotePresence(cluster)
-        ring = PresenceRing(cluster.map, level: cluster.level, own: cluster.node)
+        ring = PresenceRing(cluster.map, own: cluster.node)
         leases = SocketLeases(node: cluster.node, leaseMs: limits.presenceMs)
         census = LeaseCensus(cluster, peers: ring.peers)
     }
@@ -102,9 +102,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
             let notes = shares[node] ?? []
             if node == cluster.node { record(notes, from: node) }
             guard cluster.isConnected(node) else { continue }
-            let frame: NodeFrame =
-                cluster.shares(.careful, with: node)
-                ? .leases(ring: ring.tag, notes) : .presence(notes)
+            let frame = NodeFrame.leases(ring: ring.tag, notes)
             if !cluster.send(frame.encoded(), to: node) { behind.insert(node) }
         }
     }
@@ -224,7 +222,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
     }
 
     private func followMap() {
-        let next = PresenceRing(cluster.map, level: cluster.level, own: cluster.node)
+        let next = PresenceRing(cluster.map, own: cluster.node)
         let former = exchange(&ring, with: next)
         guard next.tag != former.tag else { return }
         let watched = audience?.hub.watchedUsers ?? []

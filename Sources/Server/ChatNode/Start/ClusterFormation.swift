@@ -124,15 +124,12 @@ package final class ClusterFormation: @unchecked Sendable {
             dataShards: configuration.dataShards, random: seams.random)
         let level = peers.map { min(ShardLevel(rawValue: $0.level), configuration.newestLevel) }
             .min()
-        if let level, level >= .safe { block.formation?.level = level }
+        if level?.isToldInFormation == true { block.formation?.level = level }
         try block.write(in: directory.path, seams.fileSystem)
     }
 
     private func start() {
-        let block = directory.superblock
-        let hello = PeerHello(
-            node: cluster.node, incarnation: block.incarnation, cluster: [],
-            clusterName: cluster.name, level: configuration.newestLevel.rawValue)
+        let hello = configuration.hello(of: directory.superblock, cluster: [])
         let consumer = PeerPort.Consumer(hello: hello) { [self] event in
             lane.submit { self.take(event) }
         }
@@ -234,5 +231,16 @@ package final class ClusterFormation: @unchecked Sendable {
         directory.release()
         done(result)
         lane.stop()
+    }
+}
+
+extension NodeConfiguration {
+    /// What the node says of itself to a peer.
+    func hello(of block: Superblock, cluster id: [UInt8]) -> PeerHello {
+        var hello = PeerHello(
+            node: block.number, incarnation: block.incarnation, cluster: id,
+            clusterName: cluster?.name ?? "", level: newestLevel.rawValue)
+        hello.levelMin = newestLevel.floor.rawValue
+        return hello
     }
 }

@@ -170,7 +170,7 @@ struct NodeOpening {
             blobs = try openBlobs()
         }
         guard let blobs else { preconditionFailure("a store opens only after it was accepted") }
-        store.reached(level, isInTables: true)
+        store.cluster.reached(level)
         if let first = check.formation.level {
             store.cluster.reached(min(first, configuration.newestLevel))
         }
@@ -195,6 +195,7 @@ struct NodeOpening {
         options.tree.blockCacheBytes = configuration.blockCacheBytes
         options.tree.historyClock = seams.clock
         options.tree.tablesMax = files.tables
+        options.tree.allowsZstd = true
         options.logBytesMax = min(
             options.logBytesMax, files.unflushedSegments * max(configuration.segmentBytes, 8 << 20))
         options.sizeLogForNode(segmentBytes: configuration.segmentBytes)
@@ -213,10 +214,7 @@ struct NodeOpening {
         options.erasableKeyspaces = [.entries, .dedup, .accounts, .meta]
         options.isReadable = CommandCodec.isReadable
         options.tick = configuration.tick
-        let hello = PeerHello(
-            node: superblock.number, incarnation: superblock.incarnation,
-            cluster: check.formation.cluster, clusterName: configuration.cluster?.name ?? "",
-            level: configuration.newestLevel.rawValue)
+        let hello = configuration.hello(of: superblock, cluster: check.formation.cluster)
         let nodes = configuration.cluster?.firstNodes(
             founders: check.formation.founders.map(\.number))
         return try ShardStore(

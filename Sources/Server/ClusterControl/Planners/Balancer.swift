@@ -30,7 +30,7 @@ package struct Balancer: Sendable {
     package mutating func step(
         _ map: ClusterMap, loads: [NodeNumber: Double], rates: [Double], nowMs: Milliseconds
     ) -> Move? {
-        guard let layout = map.layout else { return nil }
+        let layout = Planner.layout(of: map, shards: rates.count)
         let policy = layout.policy
         readySinceMs = Dictionary(
             uniqueKeysWithValues: loads.keys.map { ($0, readySinceMs[$0] ?? nowMs) })

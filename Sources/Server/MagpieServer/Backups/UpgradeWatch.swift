@@ -20,7 +20,8 @@ struct UpgradeWatch: Sendable {
             logger.notice(
                 """
                 this is the first start of release \(Release.version) here; for a day, 'magpie \
-                rollback' returns to the data as the earlier release left it
+                rollback' returns to the data as the earlier release left it, if that was 0.5.0 \
+                or later
                 """)
         } catch let error as DiskError {
             logger.warning("no checkpoint was taken before this upgrade: \(error)")

@@ -102,7 +102,7 @@ struct GrantChecker: Sendable {
         var next: Grant?
         if case .keep(let standing, let forMs) = verdict {
             next = Grant(
-                token: standing.stored(withNotes: accounts.keepsNotes),
+                token: standing.stored,
                 dueMs: clock.wallMilliseconds() + forMs)
         }
         do {
@@ -181,8 +181,7 @@ struct GrantChecker: Sendable {
             if standing.isDescribed || !claims.meet(required) { throw error }
         }
         let isAllowed = claims.meet(required) || more.meet(required)
-        // Without notes, doubt could not add up.
-        if !more.describePerson, accounts.keepsNotes,
+        if !more.describePerson,
             standing.isDescribed || !(isAllowed || claims.describePerson)
         {
             return .bare

@@ -146,7 +146,7 @@ struct SignInFlow: SignInProvider {
         var standing = Standing(token: client.mark + token)
         standing.pass(atMs: nowMs, isDescribed: isDescribed)
         return Grant(
-            token: standing.stored(withNotes: accounts.keepsNotes), dueMs: nowMs + settings.checkMs)
+            token: standing.stored, dueMs: nowMs + settings.checkMs)
     }
 
     private func refusal(_ error: ProviderError) -> ServiceError {

@@ -73,7 +73,7 @@ struct Standing: Equatable, Sendable {
 }
 
 extension Standing {
-    /// Reads what ``stored(withNotes:)`` has made, in either form.
+    /// Reads what ``stored`` has made, or the bare token of an old row.
     init(stored text: String) {
         self.init(token: text)
         let parts = text.split(separator: " ", maxSplits: 4, omittingEmptySubsequences: false)
@@ -86,8 +86,5 @@ extension Standing {
 
     init(token: String) { self.token = token }
 
-    /// Without notes it is the token alone, which nodes of 0.3.0 can use.
-    func stored(withNotes: Bool) -> String {
-        withNotes ? "\(Self.notesSign) \(isDescribed ? 1 : 0) \(sinceMs) \(doubt) \(token)" : token
-    }
+    var stored: String { "\(Self.notesSign) \(isDescribed ? 1 : 0) \(sinceMs) \(doubt) \(token)" }
 }

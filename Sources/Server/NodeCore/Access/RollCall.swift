@@ -36,7 +36,7 @@ package final class RollCall: Sendable {
         let (cluster, number) = (store.cluster, lastNumber.add(1, ordering: .relaxed).newValue)
         calls.withLock { $0[number] = Call(done: done) }
         timer.submit(after: AccountLeases.wait) { [self] in end(number) }
-        for node in cluster.connected where cluster.shares(.safe, with: node) {
+        for node in cluster.connected where cluster.level(with: node).answersRollCalls {
             _ = cluster.send(Self.frame(number, isAnswer: false), to: node)
         }
         // This node's own barrier brings the map with all the nodes that have to answer.

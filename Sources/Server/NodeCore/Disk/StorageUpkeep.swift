@@ -57,12 +57,11 @@ package final class StorageUpkeep: Sendable {
         let nowMs = shards.wallMs
         let queries = ChatQueries(store.tree.snapshot())
         for shard in shards.map.all where shards.leads(shard) {
-            if shard == ShardMap.meta, !shards.level.delaysRetention { continue }
             // The readers that need these rows report the error.
             guard let stampMs = try? queries.stampMs(of: UInt16(shard)) else { continue }
             let isIdle = stampMs + configuration.media.graceMs / 2 <= nowMs
             let isAhead = (try? queries.isAhead(UInt16(shard), of: nowMs)) == true
-            if isIdle || isAhead && shards.level.correctsTimeAhead { store.beat(shard) }
+            if isIdle || isAhead { store.beat(shard) }
         }
     }
 

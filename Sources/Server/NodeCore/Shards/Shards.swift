@@ -396,24 +396,7 @@ package final class Shards: Sendable {
 
     /// Why this node does not take a command to the log now; nil if it does.
     private func refusal(of command: Command) -> ServiceError? {
-        switch command {
-        case .people(.secondFactor), .people(.server(.requireSecondFactor)):
-            if !level.hasSecondFactors { return .olderNodes }
-        case .people(.account(_, .setEncryptionOffered)):
-            if !level.notesOffers { return .olderNodes }
-        case .people(.account(_, .setRestricted)):
-            if !level.restrictsAccounts { return .olderNodes }
-        case .people(.admit(_, let account)) where account.restriction != .undecided:
-            if !level.restrictsAccounts { return .olderNodes }
-        case .people(.account(_, .sparingPrograms)):
-            if !level.tracesSecrets { return .olderNodes }
-        case .people, .push, .retention, .imported:
-            if !level.hasPeopleCommands { return .olderNodes }
-        case .program: if !level.hasPrograms { return .olderNodes }
-        case .split: if !level.splitsShards { return .olderNodes }
-        default: break
-        }
-        if !level.hasThreads, command.needsThreads { return .olderNodes }
+        if command.needsNewRules, level < .newest { return .olderNodes }
         return outsiderRefusal ?? disk.refusal(of: command) ?? (isStopping ? .overloaded : nil)
     }
 

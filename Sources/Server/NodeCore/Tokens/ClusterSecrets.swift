@@ -37,7 +37,6 @@ package final class ClusterSecrets: Sendable {
 
     /// Makes another key for the whole cluster: everybody signs in again.
     package func changeKey(answer: @escaping Answer<Void>) {
-        guard shards.level.hasKeyChanges else { return shards.refuse(answer, .olderNodes) }
         shards.propose(nextKey(signsOut: true), orRefuse: answer) { _ in answer(.success(())) }
     }
 
@@ -45,6 +44,8 @@ package final class ClusterSecrets: Sendable {
     package var parting: Command { nextKey(signsOut: false) }
 
     private func nextKey(signsOut: Bool) -> Command {
-        .setKey(shards.key.present.next(random.bytes(32), signsOut: signsOut, at: shards.level))
+        .setKey(
+            shards.key.present.next(
+                random.bytes(32), signsOut: signsOut, hasSecrets: shards.level.keepsDeviceSecrets))
     }
 }

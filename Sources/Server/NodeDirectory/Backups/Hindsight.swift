@@ -141,7 +141,6 @@ struct Hindsight {
         {
             try known.closures.doubtAll()
         }
-        try known.closures.noteDeleted(in: &known.erasures)
         return known
     }
 

@@ -46,6 +46,7 @@ package final class Rollback: @unchecked Sendable {
             for path in directories { nodes.append(try RollbackNode(path, seams: seams)) }
             try requireOneCluster()
             self.source = try choose(source)
+            try waiting.forEach(requireLastRelease)
             if let giver { try compare(giver, seams, progress) }
         } catch {
             close()
@@ -102,6 +103,15 @@ package final class Rollback: @unchecked Sendable {
                 }
             }
         }
+    }
+
+    /// Old rows are raised before they are changed, after which their own release refuses them.
+    private func requireLastRelease(_ node: RollbackNode) throws {
+        guard (try? node.earlier.get().seed.rows.isOld()) == true else { return }
+        throw StartFailure(
+            "the checkpoint in \(node.directory) is of a release before 0.5.0, to which rollback "
+                + "cannot return. Nothing was changed: install that release, and go on from your "
+                + "backup or copy from before the upgrade")
     }
 
     private func choose(_ wanted: NodeNumber?) throws -> NodeNumber {

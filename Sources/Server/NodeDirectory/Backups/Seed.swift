@@ -145,6 +145,7 @@ final class Seed {
             names: old.names,
             founders: [.init(number: block.number, incarnation: block.incarnation)],
             dataShards: foundingShards)
+        try rows.raise()
         rows.forgetCluster()
         // Written as by an earlier incarnation, whose log nobody expects.
         try cut(

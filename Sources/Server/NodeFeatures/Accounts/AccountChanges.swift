@@ -90,41 +90,12 @@ package final class AccountChanges: Sendable {
         shards.forEachDataShard { [self] in lookAfterAccounts(of: $0) }
     }
 
-    /// Does the due chores every few seconds. Before that, it enters the accounts of version 0.2.0
-    /// in the directory, once in the life of the process.
-    private func lookAfterAccounts(
-        of shard: GroupID, isListed: Bool = false, after last: [UInt8]? = nil
-    ) {
-        shards.later(after: .seconds(isListed ? 5 : 1)) { [self] in
+    /// Does the due chores every few seconds.
+    private func lookAfterAccounts(of shard: GroupID, after last: [UInt8]? = nil) {
+        shards.later(after: .seconds(5)) { [self] in
             if shards.isStopping { return }
-            guard shards.leads(shard), shards.level.hasPeopleCommands else {
-                return lookAfterAccounts(of: shard, isListed: isListed)
-            }
-            if isListed {
-                return doDueChores(in: shard, after: last) {
-                    self.lookAfterAccounts(of: shard, isListed: true, after: $0)
-                }
-            }
-            listAccounts(of: shard, from: nil) { result in
-                self.lookAfterAccounts(of: shard, isListed: (try? result.get()) != nil)
-            }
-        }
-    }
-
-    /// Once all nodes write level 2, only accounts from before the read barrier can be missing.
-    private func listAccounts(of shard: GroupID, from key: [UInt8]?, answer: @escaping Answer<Void>)
-    {
-        guard let slots = shards.map.slots(of: shard, .accounts) else {
-            return answer(.success(()))
-        }
-        shards.read(.of([slots.lowerBound]), for: .node, orRefuse: answer) {
-            try $0.unlistedUsers(slots: slots, from: key)
-        } then: { [self] found in
-            let commands = found.users.map { Command.people(.account($0, .list)) }
-            shards.propose(together: commands, orRefuse: answer) { [self] _ in
-                guard let next = found.next else { return answer(.success(())) }
-                listAccounts(of: shard, from: next, answer: answer)
-            }
+            guard shards.leads(shard) else { return lookAfterAccounts(of: shard) }
+            doDueChores(in: shard, after: last) { self.lookAfterAccounts(of: shard, after: $0) }
         }
     }
 

@@ -92,7 +92,6 @@ package final class Profiles: ProfilePort {
     ) {
         let user = identity.user
         let changes: [AccountChange?] = [
-            // Older nodes refuse this one, which must not happen behind another change.
             request.wasOfferedEncryption.map { .setEncryptionOffered($0) },
             credential.map { .setPassword(credential: $0, keeping: identity.device) },
             request.adders.map { .setAdders($0) }, request.writers.map { .setWriters($0) },

@@ -27,9 +27,6 @@ package final class ProviderAccounts: Sendable {
         self.random = random
     }
 
-    /// Whether all nodes can use a grant whose token carries the notes of its checks.
-    package var keepsNotes: Bool { shards.level.keepsGrantNotes }
-
     /// Signs a device in. The first time it makes the account, whatever the mode of registration.
     ///
     /// A sign-in without a refresh token leaves a stored grant alone if that `isUsable`: Google

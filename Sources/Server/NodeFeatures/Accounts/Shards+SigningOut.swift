@@ -5,7 +5,6 @@ extension Shards {
     /// The commands that sign a user's other devices out for safety. Whoever had one of those
     /// devices may have made invitations, so these end too.
     func signingOut(_ user: UserID, by commands: [Command]) -> [Command] {
-        guard level.hasPeopleCommands else { return commands }
-        return commands + [.people(.server(.revokeInvitations(of: user)))]
+        commands + [.people(.server(.revokeInvitations(of: user)))]
     }
 }

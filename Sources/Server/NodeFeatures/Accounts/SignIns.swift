@@ -235,7 +235,6 @@ package final class SignIns: SignInPort {
     /// Notes that a device is in use, so that a user with too many devices loses the one that was
     /// idle for longest. If the command fails, the next request tries again.
     private func noteUse(of identity: Identity) {
-        guard shards.level.notesDeviceUse else { return }
         shards.propose(.useDevice(user: identity.user, device: identity.device)) { _ in }
     }
 

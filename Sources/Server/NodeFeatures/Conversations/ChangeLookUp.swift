@@ -17,8 +17,8 @@ package final class ChangeLookUp: Sendable {
         var erased: [BlobID] = []
         /// The command will show blobs, so its look-up must hold.
         var showsBlobs = false
-        /// A choice of retention, with what apply must know of the operator's.
-        var retention: RetentionChange?
+        /// The operator's retention, which apply cannot read, since it lies in another shard.
+        var policy: RetentionPolicy = RetentionPolicy()
         /// Who may take over the group that the user leaves.
         var heirs: [UserID] = []
         /// Whoever is to be added may enter an encrypted group.
@@ -43,12 +43,11 @@ package final class ChangeLookUp: Sendable {
 
     /// Finds what the command needs. Throws if a user or a file does not exist for the asker.
     func find(
-        _ request: ChangeRequest, _ user: UserID, _ queries: Queries, at level: ShardLevel,
-        isFresh: Bool
+        _ request: ChangeRequest, _ user: UserID, _ queries: Queries, isFresh: Bool
     ) throws -> Found {
         switch request {
         case .message(let message):
-            return try find(message, user, queries, at: level, isFresh: isFresh)
+            return try find(message, user, queries, isFresh: isFresh)
         case .createDirect(let peer):
             return try pair(user, peer, queries, isFresh: true)
         case .createGroup(let members, _, let cid):
@@ -78,29 +77,28 @@ package final class ChangeLookUp: Sendable {
                 return Found(bots: try queries.bots(among: [member]))
             } else {
                 let isReturn =
-                    try level.takesGuestsBack && role == .member
+                    try role == .member
                     && queries.formerGroup(ofGuest: member) == conversation
                 try requireWelcome(user, adding: member, mayBeGuest: isReturn, queries)
                 return Found(
                     hasIdentity: try queries.identity(of: member) != nil,
                     bots: try queries.bots(among: [member]))
             }
-        case .changeMember(let group, user, nil) where level.namesHeirs:
+        case .changeMember(let group, user, nil):
             return Found(heirs: try queries.heirs(of: user, in: group))
         case .setGroupProfile(_, let change):
             guard let picture = change.picture else { break }
             guard try queries.blob(picture)?.uploader == user, try queries.mayAttach(user, picture)
             else { throw ServiceError(.notFound, "avatar: you have no upload \(picture)") }
             return Found(showsBlobs: true)
-        case .setRetention(let conversation, let choice):
-            return Found(retention: try queries.choice(choice, by: user, in: conversation))
+        case .setRetention: return Found(policy: try queries.retentionPolicy())
         case .mark, .markPart, .setTitle, .setRule, .changeMember: break
         }
         return Found()
     }
 
     private func find(
-        _ message: MessageRequest, _ user: UserID, _ queries: Queries, at level: ShardLevel,
+        _ message: MessageRequest, _ user: UserID, _ queries: Queries,
         isFresh: Bool
     ) throws -> Found {
         var found = Found()
@@ -109,8 +107,6 @@ package final class ChangeLookUp: Sendable {
             found = try pair(user, peer, queries, isFresh: isFresh)
         case .conversation(let conversation):
             if case .erase(let target) = message.change {
-                guard try level.letsFormerMembersErase || queries.isMember(user, of: conversation)
-                else { throw ServiceError.noConversation }
                 found.erased = try queries.mediaOfErasure(conversation, target, by: user)
             }
         }
@@ -197,7 +193,7 @@ package final class ChangeLookUp: Sendable {
         case .setRule(let conversation, let rule):
             return .setRule(conversation: conversation, by: user, rule)
         case .setRetention(let conversation, let choice):
-            return .retention(conversation, found.retention ?? .choose(by: user, choice))
+            return .retention(conversation, .chooseUnder(found.policy, by: user, choice))
         case .changeMember(let group, _, nil) where !found.heirs.isEmpty:
             return .people(.leave(group, user, heirs: found.heirs))
         case .changeMember(let group, let member, let role?) where found.hasIdentity:

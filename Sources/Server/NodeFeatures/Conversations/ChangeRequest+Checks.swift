@@ -21,7 +21,7 @@ extension ChangeRequest {
         return !content.hasMedia && !content.isEncrypted
     }
 
-    /// True if the change has encrypted content, whose command older nodes could not read.
+    /// True if the change has encrypted content.
     var isEncrypted: Bool {
         guard case .message(let message) = self else { return false }
         return message.change.content?.isEncrypted == true

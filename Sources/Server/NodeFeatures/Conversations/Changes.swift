@@ -35,19 +35,11 @@ package final class Changes: ChangePort {
         _ request: ChangeRequest, by identity: Identity, answer: @escaping Answer<CommandResult>
     ) {
         let user = identity.user
-        if case .mark(var mark) = request, mark.keepsThreads, !shards.level.hasThreads {
-            // There are no threads yet, and older nodes know only the mark that reads all.
-            mark.keepsThreads = false
-            return submit(.mark(mark), by: identity, answer: answer)
-        }
         if let refusal = quotas.work.refusal(of: .user(user), taking: request.cost) {
             return shards.refuse(answer, refusal)
         }
         // Each question to a request copies it, and most are text that passes all but the rate.
         let isText = request.isTextInConversation
-        if !isText, request.isEncrypted, !shards.level.hasEncryption {
-            return shards.refuse(answer, .olderNodes)
-        }
         let rateRefusal = isText || request.countsAsMessage ? quotas.messageRefusal(user) : nil
         if let refusal = rateRefusal ?? (isText ? nil : request.nameRefusal) {
             return answerIfDuplicate(request, user, orRefuse: refusal, answer)
@@ -97,8 +89,7 @@ package final class Changes: ChangePort {
                     if let refusal {
                         shards.refuse(answer, refusal)
                     } else {
-                        let hasChanged = !found.erased.isEmpty && shards.level.revokesUploadLinks
-                        let rest = hasChanged ? afterChange(answer) : answer
+                        let rest = found.erased.isEmpty ? answer : afterChange(answer)
                         shards.propose(lookUp.command(request, user, found), answer: rest)
                     }
                     done()
@@ -141,7 +132,6 @@ package final class Changes: ChangePort {
     private func revokeUploadLinks(
         _ blobs: [BlobID], _ next: @escaping @Sendable (ServiceError?) -> Void
     ) {
-        guard shards.level.revokesUploadLinks else { return next(nil) }
         let refused: Answer<Void> = { if case .failure(let error) = $0 { next(error) } }
         shards.propose(inTurn: blobs.map(Command.retireBlob), orRefuse: refused) { next(nil) }
     }
@@ -188,7 +178,7 @@ package final class Changes: ChangePort {
         shards.readAdmitted(freshness, for: .user(user), retry) { [self] queries in
             guard try queries.isActive(user) else { throw ServiceError.accountClosed }
             try shards.requireSignedIn(identity, queries)
-            return try lookUp.find(request, user, queries, at: shards.level, isFresh: isLastTry)
+            return try lookUp.find(request, user, queries, isFresh: isLastTry)
         }
     }
 

@@ -62,8 +62,6 @@ package final class Searches: SearchPort {
             if !read.isBegun, let refusal = work.refusal(of: asker) { throw refusal }
             let queries = try shards.queries(read, for: asker)
             try shards.requireSignedIn(identity, queries)
-            var query = query
-            if queries.view.remote != nil, !shards.level.searchesLoosely { query.languages = [] }
             return try measure(asker) {
                 try searcher.search(query, cursor, for: identity.user, in: queries)
             }

@@ -17,7 +17,6 @@ package final class Identities: IdentityPort {
     }
 
     func add(_ new: OwnIdentity, by identity: Identity, answer: @escaping Answer<Bool>) {
-        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
         let user = identity.user
         shards.read(.slots([user.slot]), by: identity, orRefuse: answer) { [self] queries in
             try Self.checkFormat(of: new)
@@ -33,19 +32,15 @@ package final class Identities: IdentityPort {
         }
     }
 
-    /// Answers once no node takes messages for an earlier identity. Nodes of 0.4.0 would.
+    /// Answers once no node takes messages for an earlier identity.
     private func confirm(_ stored: OwnIdentity, isNew: Bool, _ answer: @escaping Answer<Bool>) {
         if stored.version == 1 { return answer(.success(isNew)) }
-        guard shards.isAlone || shards.level.refusesReplacedKeys else {
-            return answer(.failure(.olderNodes))
-        }
         shards.afterLeases { [shards] in
             shards.later(after: KeyEpochLeases.wait) { answer(.success(isNew)) }
         }
     }
 
     func ownIdentities(of identity: Identity, answer: @escaping Answer<[OwnIdentity]>) {
-        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
         shards.read(.slots([identity.user.slot]), by: identity, answer) {
             try $0.identities(of: identity.user)
         }
@@ -54,7 +49,6 @@ package final class Identities: IdentityPort {
     func identities(
         of users: [UserID], for identity: Identity, answer: @escaping Answer<[UserIdentity]>
     ) {
-        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
         shards.read(.slots(users.map(\.slot)), by: identity, answer) { queries in
             try queries.prefetch(users) { try queries.user($0, asker: identity.user) }
             return try users.compactMap { user in

@@ -55,7 +55,6 @@ package final class KeyEpochs: KeyEpochPort {
         of conversation: ConversationID, after: UInt32, for identity: Identity,
         answer: @escaping Answer<KeyEpochPage>
     ) {
-        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
         shards.read(.slots([conversation.slot]), by: identity, answer) { queries in
             let page = try queries.keyEpochs(of: conversation, asker: identity.user, after: after)
             guard let page else { throw ServiceError.noConversation }
@@ -92,7 +91,7 @@ package final class KeyEpochs: KeyEpochPort {
 
     /// Each call that writes becomes an entry, so it counts as a message.
     private func refusal(toWriter user: UserID) -> ServiceError? {
-        shards.level.hasEncryption ? quotas.messageRefusal(user) : .olderNodes
+        quotas.messageRefusal(user)
     }
 
     private static func validRecord(

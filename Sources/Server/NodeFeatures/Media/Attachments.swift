@@ -37,7 +37,6 @@ package final class Attachments: Sendable {
 
     /// Makes a command that apply refuses if it comes too long after its look-up began.
     func withDeadline(_ command: Command, since start: LookUpStart) -> Command {
-        guard shards.level.hasDeadlines else { return command }
         let sinceMs = start.times.dropFirst(Int(shards.shard(of: command.slot))).first ?? 0
         return .held(untilMs: sinceMs + holdMs, command)
     }
@@ -63,10 +62,9 @@ package final class Attachments: Sendable {
             let thumbnail = try item.look.thumbnail.map(record)
             if areEncrypted { return try Self.encrypted(file, thumbnail: thumbnail) }
             if let thumbnail { try Self.check(thumbnail: thumbnail) }
-            let told = shards.level.hasLooks ? item.look : Look()
             return MediaReference(
                 blob: item.blob, name: item.name, type: file.type, size: file.size,
-                look: Self.look(of: file, told: told))
+                look: Self.look(of: file, told: item.look))
         }
     }
 

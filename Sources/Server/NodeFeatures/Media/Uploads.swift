@@ -89,7 +89,6 @@ package final class Uploads: UploadsPort {
     /// Drops such an upload. The file of a finished one goes unless something shows it.
     func cancelUpload(_ blob: BlobID, by identity: Identity, answer: @escaping Answer<Void>) {
         find(blob, for: identity, orRefuse: answer) { [self] _ in
-            guard shards.level.revokesUploadLinks else { return answer(.failure(.olderNodes)) }
             shards.propose(.retireBlob(blob), orRefuse: answer) { _ in answer(.success(())) }
         } unfinished: { upload in
             upload.cancel(answer: answer)

@@ -17,7 +17,6 @@ struct Moderation: Sendable {
 
     /// The uploader's links end first: after the erasure, a crash would leave them valid.
     func eraseReported(_ id: ReportID, _ queries: Queries) throws -> Plan {
-        guard shards.level.hasModeration else { throw ServiceError.olderNodes }
         guard let report = try queries.report(id) else { throw Self.noReport }
         guard let conversation = report.conversation else {
             throw ServiceError(.conflict, "this report is about a person, not a message")
@@ -31,7 +30,6 @@ struct Moderation: Sendable {
     }
 
     func nameOwner(_ user: UserID, of group: ConversationID, _ queries: Queries) throws -> Plan {
-        guard shards.level.hasModeration else { throw ServiceError.olderNodes }
         guard try queries.isActive(user) else {
             throw ServiceError(.conflict, "this account cannot sign in: name another owner")
         }

@@ -141,12 +141,6 @@ package final class OperatorCalls: OperatorPort {
     private func plan(_ changes: [ServerChange], by asker: UserID?, _ queries: Queries) throws
         -> Plan
     {
-        for case .requireInvitation in changes where !shards.level.requiresInvitations {
-            throw ServiceError.olderNodes
-        }
-        for case .requireSecondFactor in changes where !shards.level.hasSecondFactors {
-            throw ServiceError.olderNodes
-        }
         try queries.prefetch(queries.defaultGroups()) { try queries.group($0, asker: nil) }
         var closed: [ConversationID] = []
         for case .setDefaultGroup(let group, true) in changes {

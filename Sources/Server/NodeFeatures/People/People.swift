@@ -93,15 +93,12 @@ package final class People: PeoplePort {
         case .join(let group):
             return try invitations.join(user, Admission(group, .openGroup), queries)
         case .deleteConversation(let id): return try delete(id, by: user, queries)
-        case .setOwn(let conversation, var change):
+        case .setOwn(let conversation, let change):
             // Apply would refuse the draft too, but by then its text would be in the log.
             if change.draft?.isEmpty == false, try queries.isEncrypted(conversation) {
                 let isMember = try queries.isMember(user, of: conversation)
                 throw isMember ? ServiceError.onlyEncrypted : ServiceError.noConversation
             }
-            // Older nodes could not read the command.
-            if change.isSorting, !shards.level.hasSections { throw ServiceError.olderNodes }
-            if !shards.level.datesDrafts { change.draftAtMs = nil }
             return .change([.setOwn(conversation, user, change)]) {
                 .own(conversation, try $0.ownSettings(of: user, in: conversation) ?? OwnSettings())
             }
@@ -154,7 +151,6 @@ package final class People: PeoplePort {
 
     /// A repeat is answered as the first request was.
     private func delete(_ id: ConversationID, by user: UserID, _ queries: Queries) throws -> Plan {
-        guard shards.level.deletesConversations else { throw ServiceError.olderNodes }
         guard let view = try queries.conversation(id, asker: user) else {
             throw ServiceError.noConversation
         }
@@ -178,8 +174,6 @@ package final class People: PeoplePort {
         }
         var report = report
         report.copy = try queries.copy(for: report)
-        // Older nodes could not read the command.
-        if !shards.level.hasModeration { report.copy = nil }
         let id = ReportID(high: shards.wallMs, low: random.word())
         return .change([.server(.report(id, report))])
     }

@@ -72,13 +72,12 @@ package final class BotCalls: BotPort {
         behind stamp: MessageStamp, in conversation: ConversationID, for program: Identity,
         answer: @escaping Answer<ReplyPlace?>
     ) {
-        let hasThreads = shards.level.hasThreads
         shards.read(.all, by: program, answer) { queries in
             guard
                 let found = try queries.stamps(of: stamp.seq, in: conversation, for: program.user),
                 try queries.isNamed(found.message, by: stamp, in: conversation)
             else { return nil }
-            return ReplyPlace(named: found.message, root: hasThreads ? found.root : nil)
+            return ReplyPlace(root: found.root)
         }
     }
 

@@ -48,7 +48,6 @@ package struct BotPermits: Sendable {
             $0.write(id: command.conversation)
             $0.write(varint: command.seq)
             $0.write(id: command.user)
-            // Nodes of earlier releases read no more, and their clusters have no threads.
             if let thread = command.thread { $0.write(varint: thread) }
         }
     }

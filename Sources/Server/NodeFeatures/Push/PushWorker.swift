@@ -80,7 +80,7 @@ final class PushWorker: @unchecked Sendable {
             backlog.giveUp(shard)
         }
         let wanting = led.filter { leads[$0] == nil || backlog.hasDue($0, nowMs: nowMs) }
-        guard !wanting.isEmpty, shards.isCaughtUp, shards.level.hasPush else { return end() }
+        guard !wanting.isEmpty, shards.isCaughtUp else { return end() }
         // Subscriptions lie in other shards, and one that has ended must get no more.
         shards.confirm(.all) { [self] error in
             lane.submit { [self] in

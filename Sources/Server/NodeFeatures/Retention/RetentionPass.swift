@@ -80,7 +80,7 @@ final class RetentionPass: @unchecked Sendable {
         // This pass never reads it, so a repeat of the query does no harm.
         nextReceipts[conversation] = read.flatMap { isDone ? ($0, nowMs) : receipt }
         // A range takes one entry for all its messages, so ranges go first.
-        guard shards.level.expiresImports, !ranges.contains(where: \.isFull) else { return ranges }
+        if ranges.contains(where: \.isFull) { return ranges }
         return try ranges + queries.dueImports(in: conversation, wallMs: shards.wallMs)
     }
 

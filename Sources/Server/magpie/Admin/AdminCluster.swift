@@ -255,7 +255,7 @@ extension Admin.Target {
 extension ServerStatus {
     /// What follows from the new key that the cluster takes when a machine is removed or replaced.
     fileprivate var partingLine: String {
-        guard level ?? 0 >= ShardLevel.safe.rawValue else {
+        guard ShardLevel(rawValue: level ?? 0).keepsDeviceSecrets else {
             return "Not all nodes run this release. So either everybody is signed out, or the old "
                 + "machine's secrets stay valid until you run 'magpie admin new-key'."
         }

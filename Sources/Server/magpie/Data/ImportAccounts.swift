@@ -72,7 +72,8 @@ struct ImportAccounts {
         ].compactMap(\.self)
     }
 
-    /// Finds or makes each account. Guests come first, since older nodes refuse them.
+    /// Finds or makes each account. Guests come first, since a cluster with a node of 0.5.0
+    /// refuses them.
     mutating func create() throws {
         var progress = Progress()
         for author in authors.filter(\.isGuest) + authors.filter({ !$0.isGuest }) {

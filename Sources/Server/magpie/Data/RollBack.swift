@@ -14,7 +14,8 @@ struct RollBack: DestroyingCommand {
             The checkpoint is kept for a day. Stop all nodes, run this with the new release for \
             the directories of all nodes, then install the earlier release and start them. One \
             node gives its checkpoint to all; the others keep their files and are filled from it. \
-            What was erased since stays so. If it is interrupted, run it again.
+            What was erased since stays so. If it is interrupted, run it again. It returns to \
+            0.5.0 or later; for an older release, restore a backup.
 
             Examples:
               magpie rollback --data /var/lib/magpie
@@ -90,10 +91,9 @@ struct RollBack: DestroyingCommand {
         for line in try rollback.run(isErasing: !withErased).lines { print(line.escaped) }
         for path in rollback.emptied {
             print(
-                "\(path)/\(Rollback.keptFolder) holds the node's former data. Releases from 0.4.0 "
-                    + "on delete it once the node is filled; with an older one, do so yourself.")
+                "\(path)/\(Rollback.keptFolder) holds the node's former data, until it is filled.")
         }
-        print("Give the earlier release a new place for backups: see docs/operate/upgrading.md.")
+        print("The settings and the place of the backups need care: see docs/operate/upgrading.md.")
         print("Done. When all nodes are rolled back, install the earlier release and start them.")
     }
 }

@@ -13,7 +13,6 @@ final class TableStore: Sendable {
     let cache: BlockCache
     let graveyard: Graveyard
     let alarm = TableAlarm()
-    let allowsZstd: Atomic<Bool>
     private let nextID = Atomic<UInt64>(1)
 
     init(
@@ -25,7 +24,6 @@ final class TableStore: Sendable {
         self.options = options
         self.cache = cache
         self.graveyard = graveyard
-        allowsZstd = Atomic(options.allowsZstd)
     }
 
     /// Ids from here on were never given out.
@@ -43,7 +41,7 @@ final class TableStore: Sendable {
 
     func path(_ fileID: UInt64) -> String { directory + "/" + TableName.make(fileID) }
 
-    var usesZstd: Bool { options.isCompressed && allowsZstd.load(ordering: .relaxed) }
+    var usesZstd: Bool { options.isCompressed && options.allowsZstd }
 
     func tableOptions(_ keyspace: KeyspaceOptions, usesZstd: Bool) -> TableOptions {
         let compression: TableCompression = usesZstd && keyspace.allowsZstd ? .zstd : .lz4

@@ -4,7 +4,7 @@ package import Bytes
 package enum TableCompression: CaseIterable, Sendable {
     case none
     case lz4
-    /// A third smaller than lz4, and slower to write. Release 0.4.0 cannot read it.
+    /// A third smaller than lz4, and slower to write.
     case zstd
 }
 

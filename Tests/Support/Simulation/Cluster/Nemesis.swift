@@ -257,7 +257,7 @@ final class Nemesis: @unchecked Sendable {
             let hour = 3_600_000
             let steps = [1_000, 20_000, hour, 24 * hour, 8_766 * hour, 30 * 8_766 * hour]
             // Older programs forget after a month by the clock what was sent.
-            let step = steps[world.draw(world.options.isMixed ? 4 : 6)] + world.draw(1_000)
+            let step = steps[world.draw(world.options.oldLevel != nil ? 4 : 6)] + world.draw(1_000)
             let jump = Int64(world.isDrawn(2) ? step : -step)
             let all = world.isDrawn(3)
             for member in all ? world.members : [member] {

@@ -92,8 +92,8 @@ package final class SimulatedMember: @unchecked Sendable {
         lives += 1
         let life = lives
         let isOlder = world.isMixed && !needsNewest && world.isDrawn(2)
-        program = isOlder ? world.olderProgram : .newest
-        if !isOlder { hasKnownNewest = true }
+        program = world.oldLevel ?? (isOlder ? .previous : .newest)
+        if program == .newest { hasKnownNewest = true }
         let machine = world.scheduler.group()
         machine.waitsForDisk(lanes: Self.slowLanes, diskDelay)
         self.machine = machine

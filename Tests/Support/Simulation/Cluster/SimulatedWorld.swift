@@ -46,11 +46,8 @@ final class SimulatedWorld: @unchecked Sendable {
     var isStormy = false
     /// Nodes start with an older program now and then.
     var isMixed: Bool
-    /// The highest level that the older program knows: that of the last release in half of the
-    /// seeds, and else that of an earlier one.
-    var olderProgram: ShardLevel {
-        options.seed % 2 == 0 ? .sturdy : [.first, .discreet, .careful][Int(options.seed % 3)]
-    }
+    /// The level of the old release that all nodes run, until they are upgraded together.
+    var oldLevel: ShardLevel?
     /// By which rules each shard was seen to go.
     var levels: [GroupID: ShardLevel] = [:]
     /// The messages of each room under which clients write threads at present.
@@ -59,7 +56,7 @@ final class SimulatedWorld: @unchecked Sendable {
 
     init(_ options: SimulationOptions) {
         self.options = options
-        isMixed = options.isMixed
+        (isMixed, oldLevel) = (options.isMixed, options.oldLevel)
         map = ShardMap(dataShards: options.dataShards)
         clock = SimulatedClock()
         scheduler = SimulatedScheduler(seed: options.seed, clock: clock)

@@ -1,4 +1,5 @@
 import Bytes
+package import ChatModel
 
 /// Everything a seed decides before the first step: which faults there are, how bad the network is,
 /// how large the world. Drawn afresh for every seed, so that some runs have few kinds of faults and
@@ -51,8 +52,14 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     package var disk = LaneDelay(minimumNanoseconds: 50_000, meanNanoseconds: 150_000)
     /// The faults of this run.
     package var faults: [FaultKind] = []
-    /// Until the faults end, nodes change between this program and an older one at restarts.
+    /// Until the faults end, nodes change between this program and the last release at restarts.
     package var isMixed = false
+    /// All nodes begin with a release of this level, and are killed for today's program.
+    /// Seeds 1, 7 and 13 have one level each.
+    package var oldLevel: ShardLevel? {
+        guard hasLearners, zoneDelayMs == nil, !spreadsFiles, seed % 6 == 1 else { return nil }
+        return ShardLevel(rawValue: UInt8(1 + seed / 6 % 3))
+    }
     /// A bug that is planted.
     package var plant: Plant?
     /// Frequent events stand in the trace of a failure too.
@@ -149,11 +156,14 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             + "replay \(Self.percent(network.replayOdds)), queue \(network.queueMax), "
             + "reconnect \(network.reconnectNanoseconds / 1_000_000) ms, "
             + "timeout \(network.timeoutNanoseconds / 1_000_000) ms"
+        let programs =
+            oldLevel.map { "begun at level \($0.rawValue)" }
+            ?? (isMixed ? "two programs" : "one program")
         return """
             seed \(seed): \(nodes) nodes, \(dataShards) data shards, tick \(tickMs) ms, \
             segments \(segmentBytes >> 10) KiB, memory \(memoryBudget >> 10) KiB, \
             search tail \(searchTailEvents), \(hasLargePools ? "large" : "small") pools, \
-            \(isMixed ? "older programs too" : "one program")
+            \(programs)
               \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays, \
             \(splits) splits\(splitsByKind ? " and one by kind" : ""), \
             files on \(spreadsFiles ? "three" : "all") nodes, learners \(hasLearners ? "on" : "off")

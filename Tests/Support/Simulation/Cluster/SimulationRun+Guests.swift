@@ -25,7 +25,7 @@ extension SimulationRun {
     /// A guest reads what was said while they were there, and not a word more.
     func readAsGuest(_ room: Town.Room, _ log: [Entry], on member: SimulatedMember) {
         // Older programs forget what somebody could read before they were put out.
-        guard let guest = room.guest, !world.options.isMixed,
+        guard let guest = room.guest, world.options.oldLevel == nil,
             let found = entries(of: room, as: guest, on: member)
         else { return }
         let readable = ReadableEntries(of: guest, log, founders: room.founders)
@@ -52,7 +52,7 @@ extension SimulationRun {
     func checkUnread(
         _ view: ChangedView, _ log: WholeLog, of person: UserID, on member: SimulatedMember
     ) {
-        if world.options.isMixed { return }
+        if world.options.oldLevel != nil { return }
         let unread = log.entries.count { entry in
             guard case .message(let message) = entry.body, !message.isErased else { return false }
             return entry.from != person && entry.seq > view.read && entry.seq >= view.floor

@@ -39,7 +39,7 @@ extension SimulationRun {
         var question = SearchQuestion()
         question.conversation = room.id
         // Older programs forget what somebody could read before they were put out.
-        if world.options.isMixed, person == room.guest { return }
+        if world.options.oldLevel != nil, person == room.guest { return }
         let readable = ReadableEntries(of: person, log, founders: room.founders)
         let wanted = log.filter(readable.shows)
         guard let found = search(question, "", of: person, on: member) else { return }

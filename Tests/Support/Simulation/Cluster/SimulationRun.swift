@@ -1,7 +1,10 @@
+import ChatEngine
 import ChatModel
 import ChatNode
 import ClusterControl
+import LSMTree
 import Session
+import ShardStore
 import Synchronization
 
 /// What a seed came to.
@@ -89,7 +92,32 @@ package final class SimulationRun {
         world.dropSomeClient = { [unowned world, clients] in
             world.pick(clients)?.drop(isClean: false)
         }
+        if world.oldLevel != nil { upgrade() }
         return world.verdict.violation == nil
+    }
+
+    /// People chat with the old release, and then all its nodes are killed at once. So today's
+    /// program finds entries of the old level in no table, and some that were never committed.
+    private func upgrade() {
+        pass(ms: 60_000) { false }
+        world.noteLevels()
+        guard world.levels.values.max() == world.oldLevel, world.history.acknowledgedCount > 0
+        else {
+            _ = fail("the old release has written nothing at its level")
+            return
+        }
+        for member in world.members { member.kill() }
+        world.oldLevel = nil
+        for member in world.members { world.restartLater(member) }
+        guard pass(ms: 120_000, until: { [world] in world.serving.count == world.members.count })
+        else {
+            _ = fail("not all nodes are ready two minutes after the upgrade")
+            return
+        }
+        for store in world.members.compactMap(\.node?.store) {
+            let old = try? ChatQueries(store.tree.snapshot()).unraised(among: Array(world.map.all))
+            if old != [] { _ = fail("a node is ready while a shard goes by old rules") }
+        }
     }
 
     private func storm() -> Bool {

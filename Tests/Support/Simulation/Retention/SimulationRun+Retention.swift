@@ -83,7 +83,7 @@ extension SimulationRun {
             }
             // Older programs go on counting a message that was erased.
             let hasErasures = log.contains { $0.body.target != nil }
-            if world.options.isMixed, hasErasures { continue }
+            if world.options.oldLevel != nil, hasErasures { continue }
             diary.checker.counted(
                 unread: view.unread, readSeq: view.read, in: log, on: member.number)
         }

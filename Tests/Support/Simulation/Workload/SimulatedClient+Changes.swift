@@ -12,9 +12,9 @@ extension SimulatedClient {
     }
 
     /// Every fourth message replies to one of the last roots that any client wrote in its room.
-    /// Older programs would refuse it until the faults end, and hold the client up.
+    /// An old release would refuse it, and hold the client up.
     private func thread(for number: UInt64, in room: Town.Room) -> ThreadLink? {
-        guard number % 4 == 0, !world.options.isMixed,
+        guard number % 4 == 0, world.oldLevel == nil,
             let root = world.pick(world.roots[room.id] ?? [])
         else { return nil }
         return ThreadLink(root: root, isAlsoInConversation: number % 3 == 0)

@@ -18,7 +18,6 @@ extension Difference<[UInt8]?> {
 extension Difference<DeviceRow> {
     /// A device that has exchanged its token since has only the new one.
     fileprivate func keepSecrets() throws {
-        guard try rows.level() >= .safe else { return }
         for hash in newer.secretHashes where !older.secretHashes.contains(hash) {
             try rows.apply(.addDeviceSecret(user: user, device: KeyPart.last(of: key), hash: hash))
         }
@@ -42,7 +41,7 @@ extension Difference<Account> {
 
     /// A dismissal that spared bots and webhooks must not end them when it is repeated.
     private func change(for dismissal: Dismissal) throws -> AccountChange {
-        dismissal.change(sparingPrograms: try rows.level() >= .safe && newer.sparesPrograms)
+        dismissal.change(sparingPrograms: try rows.level().tracesSecrets && newer.sparesPrograms)
     }
 
     /// Deletions are among the ``Erasures``.
@@ -69,7 +68,7 @@ extension Difference<Account> {
 
     /// A list of erasures does not say whether a deletion has spared them.
     private func keepProgramsSpared() throws {
-        guard newer.sparesPrograms, older.isDeleted, try rows.level() >= .safe else { return }
+        guard newer.sparesPrograms, older.isDeleted, try rows.level().tracesSecrets else { return }
         var account = older
         account.sparesPrograms = true
         try rows.change(shard) { $0.rows.put(.accounts, key, account) }
@@ -77,7 +76,7 @@ extension Difference<Account> {
 
     private func keepRestricted() throws {
         guard newer.isRestricted else { return }
-        guard try rows.level() < .safe else {
+        if try rows.level().restrictsAccounts {
             return try keep("restricted accounts", as: .setRestricted(true))
         }
         try keep("disabled, since data of 0.5.0 cannot restrict them", as: .setDisabled(true))
@@ -144,8 +143,7 @@ extension Difference<SubscriptionsRow> {
 extension Difference<IdentitiesRow> {
     /// The newer row holds as a whole.
     func follow() throws {
-        // Rows of earlier levels have no encrypted conversation, and no place for keys.
-        guard let newest = newer.items.first?.identity.identity, try rows.level() >= .careful,
+        guard let newest = newer.items.first?.identity.identity,
             !older.items.contains(where: { $0.identity.identity == newest })
         else { return }
         try keep("new encryption keys") { $0.rows.put(.accounts, key, newer) }
@@ -160,8 +158,8 @@ extension Difference<SecondFactorRow> {
         }
         var row = newer
         // The release that a rollback returns to must be able to read it.
-        if try rows.level() < .safe { row.wrongToTurnOff = WrongCodes() }
-        try keep("second factors" + caveatOfSecondFactors()) { $0.rows.put(.accounts, key, row) }
+        if try !rows.level().countsCodesApart { row.wrongToTurnOff = WrongCodes() }
+        try keep("second factors") { $0.rows.put(.accounts, key, row) }
     }
 }
 
@@ -176,7 +174,7 @@ extension Difference<BotSettings> {
     private func keepEventsURL() throws {
         guard older.eventsURL != nil else { return }
         var change = ProgramCommand.changeBot(user, BotChange(eventsURL: newer.eventsURL ?? ""))
-        if let asker = newer.urlChosenBy, try rows.level() >= .safe {
+        if let asker = newer.urlChosenBy, try rows.level().tracesSecrets {
             change = .asked(by: asker, change)
         }
         try keep("bots with another events URL", by: .program(change))

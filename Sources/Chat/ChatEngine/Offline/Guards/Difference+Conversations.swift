@@ -4,11 +4,10 @@ import LSMTree
 // What stays of the newer rows of a conversation, apart from those of its members.
 
 extension Difference<[UInt8]?> {
-    /// Rows of earlier levels know no deletion. There, a group loses its members instead.
     func keepDeleted() throws {
         try keep("deleted conversations", .erasure) {
-            guard $0.level >= .careful, let head = try $0.rows.head(conversation) else {
-                throw ServiceError.olderNodes
+            guard let head = try $0.rows.head(conversation) else {
+                throw ServiceError(.notFound, "no such conversation")
             }
             // The entry of a deletion comes from a user, so the one who began it stands in.
             try $0.delete(conversation, head, by: head.createdBy)
@@ -127,7 +126,7 @@ extension Difference<HeadRow> {
                 applier.rows.put(.conversations, key, value)
             }
             let key = KeySchema.keyEpoch(conversation, newest.number)
-            guard applier.level >= .careful, try applier.rows.get(.conversations, key) != nil,
+            guard try applier.rows.get(.conversations, key) != nil,
                 var head = try applier.rows.head(conversation)
             else { throw ServiceError(.conflict, "its keys cannot be kept") }
             head.keyEpoch = newest
@@ -166,8 +165,8 @@ extension Difference<RetentionRow> {
         guard choice != older.choice else { return }
         let kind = choice.isExempt ? "exemptions from retention" : "the retention of"
         try keep(kind, .protection) {
-            guard $0.level >= .discreet, var head = try $0.rows.head(conversation) else {
-                throw ServiceError.olderNodes
+            guard var head = try $0.rows.head(conversation) else {
+                throw ServiceError(.notFound, "no such conversation")
             }
             try $0.replace(choice, by: .server, in: conversation, &head, older)
         }
@@ -176,7 +175,7 @@ extension Difference<RetentionRow> {
     private func keepSpared() throws {
         guard newer.sparedUntilMs > older.sparedUntilMs else { return }
         try keep(nil, .protection) {
-            guard $0.level >= .discreet, let head = try $0.rows.head(conversation) else { return }
+            guard let head = try $0.rows.head(conversation) else { return }
             var row = try $0.rows.retention(conversation)
             (row.sparedSeq, row.sparedUntilMs) = (
                 min(newer.sparedSeq, head.seq), newer.sparedUntilMs

@@ -62,7 +62,7 @@ extension Difference<MemberRow> {
     private func keepBarred() throws {
         var wasRemoved = newer.isBarred
         if case .membership(_, .removed, _)? = departure?.body { wasRemoved = true }
-        guard wasRemoved, newer.left != nil, newer.program == nil, try rows.level() >= .discreet,
+        guard wasRemoved, newer.left != nil, newer.program == nil,
             try !rows.queries.view.wasRemoved(member, from: conversation)
         else { return }
         try keep("members who left or were removed") { try $0.bar(member, from: conversation) }

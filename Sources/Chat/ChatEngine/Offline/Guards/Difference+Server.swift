@@ -10,8 +10,7 @@ extension Difference<[UInt8]?> {
             kept.number >= older?.number ?? 0
         else { return }
         try keep("the server's new key") {
-            guard $0.level >= .discreet else { throw ServiceError.olderNodes }
-            if $0.level < .safe { kept.sessions = nil }
+            if !$0.level.keepsDeviceSecrets { kept.sessions = nil }
             $0.rows.put(.meta, key, kept)
             if kept.generation != older?.generation ?? 0 { enforcement.report.hasNewKey = true }
         }
@@ -48,7 +47,6 @@ extension Difference<[UInt8]?> {
     func keepRetentionDelay() throws {
         guard var delay = try newer.map({ try RetentionDelay(decoding: $0) }) else { return }
         try keep(nil, .protection) {
-            guard $0.level >= .careful else { throw ServiceError.olderNodes }
             delay.meanwhile = delay.meanwhile.keeping(whatIsKeptBy: try $0.rows.retentionPolicy())
             $0.rows.put(.meta, key, delay)
         }
@@ -60,17 +58,12 @@ extension Difference {
         let id: InvitationID = KeyPart.last(of: key)
         try keep("invitations that have ended", by: .people(.server(.revokeInvitation(id))))
     }
-
-    /// Rows of an earlier level keep a second factor too, but their own release never looks at it.
-    func caveatOfSecondFactors() throws -> String {
-        try rows.level() < .sturdy ? " (releases before 0.5.0 ask only for the password)" : ""
-    }
 }
 
 extension Difference<UInt64> {
     func keepNeedForSecondFactor() throws {
         guard newer > older else { return }
-        try keep("the need for a second factor" + caveatOfSecondFactors()) {
+        try keep("the need for a second factor") {
             $0.require(SecondFactorRequirement(stored: newer))
         }
     }
@@ -85,7 +78,6 @@ extension Difference<Invitation> {
 
     /// So that the invitation still ends when one of these operators is dismissed.
     private func keepSeen() throws {
-        guard try rows.level() >= .safe else { return }
         for user in newer.seenBy {
             try rows.apply(.people(.server(.showInvitations([older.id], to: user))))
         }

@@ -111,8 +111,6 @@ struct Difference<Row> {
     let shard: UInt32
     /// Whom or what the row is about, for people; nil if the older rows lack them.
     var subject: String?
-    /// Why a change is kept, unless the guard names another reason.
-    let reason: Enforcement.Reason
     let enforcement: Enforcement
 
     var rows: OfflineRows { enforcement.rows }
@@ -131,15 +129,15 @@ struct Difference<Row> {
     /// Changes the older rows, unless the operator's options say otherwise, and reports it as one
     /// of a `kind`. `change` throws ``ServiceError`` if the rules of those rows do not allow it.
     func keep(
-        _ kind: String?, _ reason: Enforcement.Reason? = nil,
+        _ kind: String?, _ reason: Enforcement.Reason = .access,
         _ change: (inout Applier) throws -> Void
     ) throws {
         guard let subject else { return }
-        try enforcement.keep(kind, about: subject, reason ?? self.reason, in: shard, change)
+        try enforcement.keep(kind, about: subject, reason, in: shard, change)
     }
 
     /// The same for a change that a command makes.
-    func keep(_ kind: String?, _ reason: Enforcement.Reason? = nil, by command: Command) throws {
+    func keep(_ kind: String?, _ reason: Enforcement.Reason = .access, by command: Command) throws {
         try keep(kind, reason) {
             if case .refused(let refusal) = try $0.apply(command) { throw refusal }
         }
@@ -147,7 +145,7 @@ struct Difference<Row> {
 
     func between<Other>(_ older: Other, _ newer: Other) -> Difference<Other> {
         Difference<Other>(
-            key: key, older: older, newer: newer, shard: shard, subject: subject, reason: reason,
+            key: key, older: older, newer: newer, shard: shard, subject: subject,
             enforcement: enforcement)
     }
 

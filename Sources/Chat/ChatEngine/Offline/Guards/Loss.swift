@@ -11,14 +11,14 @@ struct Loss {
     let bound: Set<UserID>
     let rows: OfflineRows
     /// The level that the rows may have had.
-    let level: ShardLevel
+    let old: OldRules
     /// Random bytes that nobody knows.
     let secret: [UInt8]
 
     private var user: UserID { KeyPart.owner(of: key) }
 
     func requireInvitation() throws -> String? {
-        guard isAbsent, level >= .careful else { return nil }
+        guard isAbsent, !old.lacksInvitationRule else { return nil }
         try rows.change(ShardMap.meta) { $0.set(key, true) }
         return "whether newcomers need an invitation: they do, until 'magpie admin settings' says "
             + "otherwise"
@@ -26,7 +26,7 @@ struct Loss {
 
     /// A server on which nobody has a second factor has hardly required one.
     func requireSecondFactor() throws -> String? {
-        guard isAbsent || isLikely, level >= .sturdy else { return nil }
+        guard isAbsent || isLikely, !old.lacksSecondFactors else { return nil }
         var isUsed = isLikely
         let view = rows.queries.view
         try rows.scanPartitions(.accounts) { if try view.secondFactor($0).isOn { isUsed = true } }
@@ -37,7 +37,7 @@ struct Loss {
     }
 
     func delayRetention() throws -> String? {
-        guard isAbsent, level >= .careful,
+        guard isAbsent, !old.lacksRetentionDelay,
             try rows.queries.view.retentionPolicy() != RetentionPolicy()
         else { return nil }
         try rows.change(ShardMap.meta) {
@@ -51,7 +51,7 @@ struct Loss {
     func lockSecondFactor() throws -> String? {
         let queries = rows.queries
         var row = try queries.view.secondFactor(user)
-        guard !row.isOn, level >= .sturdy, try queries.account(user).kind == .password,
+        guard !row.isOn, !old.lacksSecondFactors, try queries.account(user).kind == .password,
             try isLikely || queries.credential(user) != nil
         else { return nil }
         row = SecondFactorRow(secretNumber: row.secretNumber &+ 1, secret: secret)
@@ -78,7 +78,7 @@ struct Loss {
             return "settings of accounts. " + limits
         }
         // Enabling the account could not bring its webhooks back.
-        let change = Dismissal.disable.change(sparingPrograms: try rows.level() >= .safe)
+        let change = Dismissal.disable.change(sparingPrograms: try rows.level().tracesSecrets)
         try rows.apply(.people(.account(user, change)))
         return
             "the state of accounts. \(limits). They are disabled until 'magpie admin user enable'"

@@ -13,8 +13,7 @@ extension ChatQueries {
         var cursor = try view.mentionCursor(of: shard) ?? .start
         guard cursor != .end else { return [] }
         var commands: [Command] = []
-        // Until the shard has reached the level, messages without their rows may still come.
-        var rowsLeft = try level(of: shard) >= .careful ? Self.stepRowsMax : 0
+        var rowsLeft = Self.stepRowsMax
         while rowsLeft > 0, cursor != .end {
             switch cursor {
             case .within(let conversation, let seq):

@@ -5,7 +5,7 @@ import LSMTree
 /// order. Nothing reads that order, but a log of level 1 must give the same rows as ever.
 extension Applier {
     /// Whether a change leaves a dirty mark for all members.
-    func feedsAll(_ head: HeadRow) -> Bool { level < .discreet && head.isSmall(limits) }
+    func feedsAll(_ head: HeadRow) -> Bool { old.writesFeeds && head.isSmall(limits) }
 
     func moveToEndOfFeed(
         _ user: UserID, _ touch: FeedTouch, from before: FeedRow?, to row: FeedRow

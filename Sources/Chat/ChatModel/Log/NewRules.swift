@@ -1,0 +1,38 @@
+// All that waits for the last node of an upgrade from ``ShardLevel/previous``. When the next
+// release begins, what apply asks here moves to `OldRules`, and the rest is deleted.
+
+extension ShardLevel {
+    private var isNewest: Bool { self >= .newest }
+
+    /// An account can be restricted. If only restricted members are left, they go with the owner.
+    package var restrictsAccounts: Bool { isNewest }
+    /// The rows note who has seen a bot's token or another's invitation, and a dismissal ends them.
+    package var tracesSecrets: Bool { isNewest }
+    /// A device's token has a secret, of which the rows keep the hash. So a new key need not sign
+    /// anybody out.
+    package var keepsDeviceSecrets: Bool { isNewest }
+    /// Wrong codes for turning a second factor off are counted apart.
+    package var countsCodesApart: Bool { isNewest }
+    /// The meta shard keeps the settings of each node.
+    package var sharesSettings: Bool { isNewest }
+    /// A node answers roll calls.
+    package var answersRollCalls: Bool { isNewest }
+    /// A formation names the level that all first nodes knew.
+    package var isToldInFormation: Bool { isNewest }
+}
+
+extension Command {
+    /// Whether a node of the last release could not read it. Below ``ShardLevel/newest`` no node
+    /// proposes it, and apply refuses it.
+    package var needsNewRules: Bool {
+        switch self {
+        case .addDeviceSecret, .setNodeSettings, .program(.asked),
+            .people(.server(.showInvitations)), .people(.account(_, .setRestricted)),
+            .people(.account(_, .sparingPrograms)):
+            true
+        case .setKey(let key): key.sessions != nil
+        case .people(.admit(_, let account)): account.restriction != .undecided
+        default: false
+        }
+    }
+}
