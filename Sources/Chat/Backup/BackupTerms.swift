@@ -9,10 +9,9 @@ package struct BackupTerms: Equatable, Sendable {
     package var reserveBytes: UInt64 = 1_000_000_000
     /// Where nightly backups go; empty when they are off.
     package var nightlyPlace = ""
-    /// The origin that a backup would have now; nil if the server does not say.
+    /// The origin that a backup would have now; nil until the server has filled it in.
     package var origin: Origin?
 
-    /// The terms of 0.3.0, which does not state them.
     package init() {}
 
     init(from reader: inout ByteReader) throws(DecodeError) {

@@ -83,7 +83,7 @@ final class LinkUpgrade: @unchecked Sendable, NIOHTTPClientProtocolUpgrader, Cha
                 switch status {
                 case 300..<400: "; give its https URL"
                 case 400: "; a proxy before it must pass on WebSockets at \(RelayFields.path)"
-                case 404: "; check the URL, and that the node is newer than 0.3.0"
+                case 404: "; check the URL"
                 default: ""
                 }
             failed(detail + hint)

@@ -43,12 +43,13 @@ struct JoinProgress: Sendable {
 
     private func stage(asking access: OperatorAccess) async throws -> Stage? {
         let status = try ServerStatus(body: await access.ask("/status"))
-        guard let own = status.nodes?.first(where: { $0.node == status.clusterNode }),
-            let shards = status.shards, let media = status.media, !shards.isEmpty
+        let (shards, media) = (status.shards, status.media)
+        guard let own = status.nodes.first(where: { $0.node == status.clusterNode }),
+            !shards.isEmpty
         else { return nil }
         guard own.ready else {
             let held = shards.count { $0.role == "remote" || $0.applied.value > 0 }
-            let absent = (status.nodes ?? []).filter { !$0.connected }
+            let absent = status.nodes.filter { !$0.connected }
             return .underWay(
                 "copies messages: \(held) of \(shards.count) shards, \(sized(tableBytes))"
                     + absent.map {
@@ -61,7 +62,7 @@ struct JoinProgress: Sendable {
                     + "(\(sized(media.missingBytes)))")
         }
         let plan = try ClusterPlan(body: await access.ask(.plan(without: nil)))
-        let away = status.nodes?.first { !$0.connected && plan.voters.contains($0.node) }
+        let away = status.nodes.first { !$0.connected && plan.voters.contains($0.node) }
         return vote(of: own, shards, plan, away: away?.node)
     }
 

@@ -30,15 +30,9 @@ extension OperatorAccess {
         }
     }
 
-    /// The answer to a question that release 0.3.0 does not know; nil from a node that still runs
-    /// it, as during an upgrade. It is nil too for the token of an account that may not ask.
-    func askIfKnown(_ request: AdminRequest) async throws -> Data? {
-        let (status, body) = try await answer(request)
-        if status == 401 || status == 405
-            || Self.reason(status, body) == "there is nothing at this path"
-        {
-            return nil
-        }
-        return try accepted((status, body))
+    /// The answer to a question that only the operator's token may ask; nil for an account's.
+    func askIfAllowed(_ request: AdminRequest) async throws -> Data? {
+        let answer = try await answer(request)
+        return answer.status == 401 ? nil : try accepted(answer)
     }
 }

@@ -98,8 +98,6 @@ struct OperatorAccess: Sendable {
             guard let path = tokenPath else { return nil }
             guard let text = try? String(contentsOfFile: path, encoding: .utf8) else {
                 let isThere = FileManager.default.fileExists(atPath: path)
-                // A directory of an older release has none, and its server wants none.
-                if tokenFile == nil, !isThere { return nil }
                 throw CommandFailure(
                     isThere ? "\(path) cannot be read by this user" : "there is no file \(path)")
             }

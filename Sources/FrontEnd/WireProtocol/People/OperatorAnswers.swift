@@ -19,7 +19,7 @@ package struct AccountAnswer: Sendable {
     package let guestUntilMs: Milliseconds?
     /// How many devices are signed in.
     package let devices: UInt32
-    /// Nil in lists, and from servers before 0.4.0.
+    /// Nil in lists.
     package let usage: Usage?
 
     package init(json: [UInt8]) throws(ServiceError) {

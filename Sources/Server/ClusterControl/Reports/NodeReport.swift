@@ -33,7 +33,7 @@ package struct NodeReport: Equatable, Sendable {
     package var site = Site()
     /// False for a node that is not meant to vote.
     package var isVoter = true
-    /// What it can do; nil while it is away, and for an older release.
+    /// What it can do; nil while it is away.
     package var health: Health?
     /// True when a peer reaches it, although the node that reports does not.
     package var isReachedByOthers: Bool = false

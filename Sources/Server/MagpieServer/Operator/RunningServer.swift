@@ -48,8 +48,7 @@ package struct RunningServer: Equatable, Sendable {
         return Int32(words[2])
     }
 
-    /// The text that proves to this server that its operator asks; nil when there is none, as with
-    /// a server of an older release.
+    /// The text that proves to this server that its operator asks; nil when it cannot be read.
     ///
     /// Root reads it for anybody's server, so the file has to belong to the server's user: a link
     /// to somebody else's secret is not followed to whoever laid it.

@@ -6,43 +6,40 @@ import Session
 import ShardStore
 
 /// `GET /status`: a node's figures, and the cluster as that node sees it.
-///
-/// The server writes every field. They are optional for the command, which also asks servers of
-/// other versions: 0.2.0 has no `media`, for example.
 package struct ServerStatus: Codable, Sendable {
     /// The release that the node runs.
-    package let version: String?
-    let node: String?
-    let epoch: QuotedInteger?
-    let durability: String?
+    package let version: String
+    let node: String
+    let epoch: QuotedInteger
+    let durability: String
     /// Whether the node serves clients.
-    package let ready: Bool?
-    let startedMs: QuotedInteger?
-    let serverTimeMs: QuotedInteger?
+    package let ready: Bool
+    let startedMs: QuotedInteger
+    let serverTimeMs: QuotedInteger
     /// How many WebSockets are open.
-    package let sockets: Int?
-    let commandsApplied: QuotedInteger?
-    let entriesApplied: QuotedInteger?
-    let memtableBytes: Int?
-    let levels: [StorageStatus.Level]?
-    let disk: StorageStatus.Disk?
-    let scrub: StorageStatus.Scrub?
-    let quarantined: [StorageStatus.Quarantined]?
-    let search: SearchStatus?
+    package let sockets: Int
+    let commandsApplied: QuotedInteger
+    let entriesApplied: QuotedInteger
+    let memtableBytes: Int
+    let levels: [StorageStatus.Level]
+    let disk: StorageStatus.Disk
+    let scrub: StorageStatus.Scrub
+    let quarantined: [StorageStatus.Quarantined]
+    let search: SearchStatus
     /// How the node's files stand.
-    package let media: MediaReport?
+    package let media: MediaReport
     /// The node's number.
-    package let clusterNode: UInt16?
-    let groupsLed: Int?
+    package let clusterNode: UInt16
+    let groupsLed: Int
     /// All nodes of the cluster.
-    package let nodes: [NodeStatus]?
+    package let nodes: [NodeStatus]
     /// All shards; none while the node starts.
-    package let shards: [ShardStatus]?
+    package let shards: [ShardStatus]
     /// A sentence for each shard that is down, if any is.
     package let outages: [String]?
     /// A sentence for each setting in which nodes differ, if any does.
     package let disagreements: [String]?
-    /// The level of the rules that all nodes know.
+    /// The level of the rules that all nodes know; nil from a node of 0.5.0.
     package let level: UInt8?
 
     init(

@@ -83,8 +83,7 @@ struct Admin: AsyncParsableCommand {
             discussion: """
                 No data moves. The shard goes to that node as soon as it is ready, also outside \
                 the leader region. It stays there, and returns after a failure, until \
-                "magpie admin placement set --unpin". While some node runs 0.3.0 or older, ask \
-                the shard's leader; the shard then soon returns to where it was.
+                "magpie admin placement set --unpin".
                 """)
         @OptionGroup var target: Target
         @Option(help: "The shard.") var shard: UInt32
@@ -100,24 +99,15 @@ struct Admin: AsyncParsableCommand {
 extension ServerStatus: ShownAnswer {
     var lines: [String] {
         // A node that has just been started knows of no shard yet.
-        let isStarting = shards?.isEmpty ?? false
-        let state = isStarting ? "starting" : ready == true ? "ready" : "not ready"
-        let facts = [
-            clusterNode.map { "node \($0)" }, version.map { "version \($0)" }, state,
-            sockets.map { "\($0) sockets" },
-        ]
-        let first = facts.compactMap(\.self).joined(separator: ", ")
-        guard let nodes, let shards else {
-            return [first, "The rest is for the operator: \(OperatorAccess.remedy)"]
-        }
-        if isStarting { return [first] }
-        let lack = media?.lack.map { ["this node \($0)"] } ?? []
-        return [first] + table(of: nodes) + summary(of: shards) + lack + (disagreements ?? [])
+        let state = shards.isEmpty ? "starting" : ready ? "ready" : "not ready"
+        let first = "node \(clusterNode), version \(version), \(state), \(sockets) sockets"
+        if shards.isEmpty { return [first] }
+        let lack = media.lack.map { ["this node \($0)"] } ?? []
+        return [first] + table(of: nodes) + summary + lack + (disagreements ?? [])
     }
 
     /// The first thing that is wrong with the cluster, or nil.
     fileprivate var fault: String? {
-        guard let nodes, let shards else { return OperatorAccess.remedy }
         if let sentence = outages?.first ?? nodes.compactMap(\.troubles?.first).first {
             return sentence
         }
@@ -127,12 +117,12 @@ extension ServerStatus: ShownAnswer {
         return shards.first { $0.leader == nil }.map { "shard \($0.shard) has no leader" }
     }
 
-    private func summary(of shards: [ShardStatus]) -> [String] {
-        let reached = (nodes ?? []).filter(\.connected).map(\.node)
+    private var summary: [String] {
+        let reached = nodes.filter(\.connected).map(\.node)
         let down = shards.filter {
             !$0.voters.isEmpty && $0.voters.count(where: reached.contains) * 2 <= $0.voters.count
         }
-        if !down.isEmpty, (nodes ?? []).contains(where: { !$0.connected && $0.refusal != nil }) {
+        if !down.isEmpty, nodes.contains(where: { !$0.connected && $0.refusal != nil }) {
             return ["other nodes run, but not together with this one: see the reasons above"]
         }
         if let voters = down.first?.voters {
@@ -157,7 +147,7 @@ extension ServerStatus: ShownAnswer {
         let isSpread = shards.dropFirst().allSatisfy {
             $0.voters.count == 3 || $0.kind == "accounts"
         }
-        let settled = (nodes ?? []).filter { ($0.role != nil || isSpread) && $0.ready }.map(\.node)
+        let settled = nodes.filter { ($0.role != nil || isSpread) && $0.ready }.map(\.node)
         return [leaders]
             + shards.compactMap { shard in
                 let behind = shard.learners.filter { !settled.contains($0) }

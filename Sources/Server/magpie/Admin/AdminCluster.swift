@@ -84,7 +84,6 @@ extension Admin {
         @OptionGroup var site: SiteOptions
 
         func run() async throws {
-            try await site.requireSupport(by: target)
             try await target.change(
                 .addNode(number: node, peer: peer, url: nodeURL, site: site.change),
                 saying: "node \(node) is added; see: magpie admin status")
@@ -127,11 +126,11 @@ extension Admin {
             let staying = others.filter { !$0.leaving }
             let unfilled = staying.count { !$0.connected || $0.hasAllFiles == false }
             let state = leaving.connected ? "runs" : "cannot be reached"
-            let (who, policy) = (
-                "Node \(node) at \(leaving.url), which \(state),", try await policy()
-            )
+            let who = "Node \(node) at \(leaving.url), which \(state),"
+            let plan = try await target.access.find().ask(.plan(without: nil))
+            let policy = try ClusterPlan(body: plan).policy
             var lines =
-                policy?.hasLearners == false
+                !policy.hasLearners
                 ? [
                     "\(who) gives up its share of the messages.",
                     "Each of its shards moves to another node, once two of its voters run.",
@@ -142,7 +141,7 @@ extension Admin {
                         + (unfilled == 0
                             ? "." : "; \(unfilled) more are away or still fetch files."),
                 ]
-            if policy?.spreadsFiles == true {
+            if policy.spreadsFiles {
                 // The server refuses this plan if the node's files fit nowhere.
                 _ = try await target.access.find().ask(.plan(without: node))
                 lines.append("First its share of the files moves, so that each has three copies.")
@@ -180,12 +179,6 @@ extension Admin {
                         saying: "node \(node) stays; see: magpie admin status")
                 })
         }
-
-        /// Earlier releases have no plan.
-        private func policy() async throws -> PlacementPolicy? {
-            let answer = try await target.access.find().answer(.plan(without: nil))
-            return (try? ClusterPlan(body: answer.body))?.policy
-        }
     }
 
     /// Replaces a node by one elsewhere.
@@ -212,7 +205,6 @@ extension Admin {
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
-            try await site.requireSupport(by: target)
             let (old, others) = try await target.find(node: node)
             if let other = others.first(where: { $0.peer == peer }) {
                 throw CommandFailure("\(peer) is the address of node \(other.node): check --peer")

@@ -115,9 +115,9 @@ extension Admin.Invite {
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
-            let body = try await target.access.find().askIfKnown(.people(.invitation(code)))
+            let body = try await target.access.find().ask(.people(.invitation(code)))
             // The first line is the link, which a script's log must not get in a dry run.
-            let facts = try body.map(InvitationAnswer.init(body:))?.lines.dropFirst() ?? []
+            let facts = try InvitationAnswer(body: body).lines.dropFirst()
             return Destruction(
                 losses: ["1 invitation will be revoked."] + facts, question: "Revoke it?",
                 destroysData: false, keepsOutputClean: true,

@@ -16,11 +16,6 @@ extension Admin {
         var standby: Bool?
 
         var change: SiteChange { SiteChange(region: region, zone: zone, isStandby: standby) }
-
-        /// An older server would ignore these options, and give a standby a vote.
-        func requireSupport(by target: Target) async throws {
-            if change != SiteChange() { try await target.requireFeature("zones") }
-        }
     }
 
     /// Changes the labels of a node.
@@ -46,7 +41,6 @@ extension Admin {
         }
 
         func run() async throws {
-            try await site.requireSupport(by: target)
             try await target.change(
                 .labelNode(node, site.change),
                 saying: "node \(node) is labelled; see: magpie admin plan")

@@ -88,13 +88,13 @@ extension Admin.Report {
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
-            let body = try await target.access.find().askIfKnown(.people(.report(id)))
+            let body = try await target.access.find().ask(.people(.report(id)))
             // A script's log must not keep the message beyond its erasure.
-            let facts = try body.map(ReportView.init(body:)).map {
-                " It is by \($0.reporter.handle), about \($0.user.handle): \($0.reason)"
-            }
+            let report = try ReportView(body: body)
+            let facts = "It is by \(report.reporter.handle), about \(report.user.handle)"
             return Destruction(
-                losses: ["1 report will be removed." + (facts ?? "")], question: "Close it?",
+                losses: ["1 report will be removed. \(facts): \(report.reason)"],
+                question: "Close it?",
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(

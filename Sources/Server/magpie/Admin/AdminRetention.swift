@@ -90,23 +90,16 @@ extension Admin.Retention {
             shown.delay = nil
             for (part, lifetime) in given { shown.policy[keyPath: part] = lifetime.limit }
             let policy = shown.policy
-            var (losses, delayMs) = ([String](), givenDelayMs ?? RetentionRequest.usualDelayMs)
+            var losses: [String] = []
+            let delayMs = givenDelayMs ?? RetentionRequest.usualDelayMs
             if given.contains(where: { $0.lifetime.limit != nil }) {
                 let forecast = try await Admin.Retention.forecast(of: policy, at: server)
-                let count = forecast.map { "\($0.words) as of now" } ?? Admin.Retention.uncounted
-                losses = shown.lines + ["These limits erase \(count)."]
-                if forecast?.canDelay != true {
-                    guard givenDelayMs ?? 0 == 0 else {
-                        throw CommandFailure("--delay needs all nodes upgraded to this release")
-                    }
-                    delayMs = 0
-                    losses.append("Nodes of an earlier release run, so they apply without delay.")
-                }
+                losses = shown.lines + ["These limits erase \(forecast.words) as of now."]
             }
             return Destruction(
                 losses: losses, question: "Erase everything that is older, now and from now on?",
                 keepsOutputClean: true
-            ) { [delayMs] in
+            ) {
                 let answer = try await server.ask(.retention(.set(policy, delayMs: delayMs)))
                 try target.print(ServerRetention.self, answer)
             }
@@ -141,9 +134,10 @@ extension Admin.Retention {
                 let present = try ServerRetention(body: await server.ask(.people(.retention)))
                 let forecast = try await Admin.Retention.forecast(
                     of: present.policy, unexempting: conversation, at: server)
-                if forecast?.conversations != 0 {
-                    let count = forecast?.words ?? Admin.Retention.uncounted
-                    losses = ["Ending the exemption erases \(count), at once and for good."]
+                if forecast.conversations != 0 {
+                    losses = [
+                        "Ending the exemption erases \(forecast.words), at once and for good."
+                    ]
                 }
             }
             return Destruction(
@@ -166,25 +160,16 @@ extension Admin.Retention {
         ]
     }
 
-    private static let uncounted = "all that is older, which this node's release cannot count"
-
-    /// All that a policy would erase now, which the server counts part by part. Nil if the node
-    /// runs a release without that call.
+    /// All that a policy would erase now, which the server counts part by part.
     private static func forecast(
         of policy: RetentionPolicy, unexempting conversation: ConversationID? = nil,
         at server: OperatorAccess
-    ) async throws -> RetentionForecast? {
+    ) async throws -> RetentionForecast {
         var (sum, progress) = (RetentionForecast(), Progress())
         repeat {
             let request = RetentionRequest.forecast(
                 policy, unexempting: conversation, cursor: sum.cursor)
-            let (status, body) = try await server.answer(.retention(request))
-            guard status == 200 else {
-                let reason = OperatorAccess.reason(status, body)
-                if status == 404, reason != "no such conversation" { return nil }
-                throw CommandFailure(reason)
-            }
-            sum.add(try RetentionForecast(body: body))
+            sum.add(try RetentionForecast(body: await server.ask(.retention(request))))
             progress.show { _ in "counting: \(sum.words) so far" }
         } while sum.cursor != nil
         return sum

@@ -25,7 +25,6 @@ extension Admin {
         var slot: UInt64?
 
         func run() async throws {
-            try await target.requireFeature("splits")
             let server = try await target.access.find()
             let body = try await server.ask(.split(shard: shard, slot: slot))
             let child = try NewShard(body: body)

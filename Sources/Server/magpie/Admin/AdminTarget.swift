@@ -20,12 +20,6 @@ extension Admin {
             try print(type, await access.find().ask(request))
         }
 
-        /// Throws if the server runs 0.3.0 or older.
-        func requireFeature(_ name: String) async throws {
-            guard try await access.find().answer(.plan(without: nil)).status == 404 else { return }
-            throw CommandFailure("this server's release knows no \(name): upgrade all nodes first")
-        }
-
         /// Makes a change, and prints a sentence about it or the answer's JSON.
         func change(
             _ request: AdminRequest, seconds: Int64 = Fetch.usualSeconds, saying sentence: String

@@ -62,7 +62,7 @@ struct Holdings {
     /// The ways in that end with a dismissal, because the account knows their secrets.
     func secrets(_ dismissal: Dismissal, _ keeping: Admin.User.Keeping) async throws -> [String] {
         let request = InventoryRequest.secrets(account.user.id.description)
-        guard let body = try await server.askIfKnown(.inventory(request)) else { return [] }
+        guard let body = try await server.askIfAllowed(.inventory(request)) else { return [] }
         let known = try KnownSecrets(body: body)
         var programs: [String] = []
         for bot in known.bots {
@@ -95,9 +95,9 @@ struct Holdings {
         repeat {
             let request = InventoryRequest.deletion(
                 account.user.id.description, erasesMessages: erasingMessages, cursor: all.cursor)
-            guard let body = try await server.askIfKnown(.inventory(request)) else {
+            guard let body = try await server.askIfAllowed(.inventory(request)) else {
                 return [
-                    "Counting groups and messages needs release 0.4.0 and the operator's token."
+                    "Counting groups and messages needs the operator's token."
                 ]
             }
             all.add(try DeletionPreview(body: body))

@@ -123,16 +123,14 @@ extension BackUp {
             return plan
         }
 
-        /// A server of 0.3.0 states none, and is backed up before its upgrade all the same.
         private static func terms(of server: OperatorAccess) throws -> BackupTerms {
             do {
                 let answer = try BackupAnswer(decoding: patiently { try server.backUp(.terms) })
-                if case .terms(let terms) = answer { return terms }
-            } catch let error as ServiceError where error.code != .invalidArgument {
+                guard case .terms(let terms) = answer else { throw CommandFailure.foreignAnswer }
+                return terms
+            } catch let error as ServiceError {
                 throw CommandFailure("the backup failed: \(error.detail)")
-            } catch is ServiceError {
             }
-            return BackupTerms()
         }
 
         private func backUp(_ plan: Plan) throws -> (result: BackupResult, isEncrypted: Bool) {
