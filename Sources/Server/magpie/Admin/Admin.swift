@@ -36,18 +36,21 @@ struct Admin: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "How the cluster is, in a few lines.",
             discussion: """
+                It exits with 1 if the node is not ready, or a shard has no leader.
+
                 Examples:
                   magpie admin status
                   magpie admin status --check || echo "the cluster needs help"
                 """)
         @OptionGroup var target: Target
-        @Flag(help: "Exit with 1 unless all nodes are sound and all shards have a leader.")
+        @Flag(help: "Also exit with 1 if another node is away, or any node is in trouble.")
         var check: Bool = false
 
         func run() async throws {
             let body = try await target.access.find().ask("/status")
             try target.print(ServerStatus.self, body)
-            if check, let fault = try ServerStatus(body: body).fault { throw CommandFailure(fault) }
+            let status = try ServerStatus(body: body)
+            if let fault = check ? status.fault : status.outage { throw CommandFailure(fault) }
         }
     }
 
@@ -106,6 +109,12 @@ extension ServerStatus: ShownAnswer {
         return [first] + table(of: nodes) + summary + lack + (disagreements ?? [])
     }
 
+    /// Why somebody cannot chat through this node, or nil.
+    fileprivate var outage: String? {
+        let leaderless = shards.first { $0.leader == nil }.map { "shard \($0.shard) has no leader" }
+        return outages?.first ?? leaderless ?? (ready ? nil : "node \(clusterNode) is not ready")
+    }
+
     /// The first thing that is wrong with the cluster, or nil.
     fileprivate var fault: String? {
         if let sentence = outages?.first ?? nodes.compactMap(\.troubles?.first).first {
@@ -114,7 +123,7 @@ extension ServerStatus: ShownAnswer {
         if let node = nodes.first(where: { !$0.ready && !$0.leaving }) {
             return "node \(node.node) is \(node.connected ? "not ready" : "unreachable")"
         }
-        return shards.first { $0.leader == nil }.map { "shard \($0.shard) has no leader" }
+        return outage
     }
 
     private var summary: [String] {
