@@ -111,10 +111,10 @@ def test_stored_data_opens_whole(version: str, name: str, nodes: list[Process]) 
 
 
 @pytest.mark.parametrize(("version", "name"), [("2e0e595", "one")])
-def test_a_stored_bot_reads_messages_as_before(
+def test_a_stored_bot_works_like_a_new_one(
     version: str, name: str, nodes: list[Process]
 ) -> None:
-    """It answers in threads, but finds replies where it found them then."""
+    """Its token still works, and it gets threads in today's form."""
     url, programs = nodes[0].url, stored_reads(version, name)["_programs"]
     headers = {"Authorization": f"Bearer {programs['bot'][::-1]}"}
 
@@ -123,14 +123,13 @@ def test_a_stored_bot_reads_messages_as_before(
         return request("POST", f"{url}/api/{method}", body, headers).json()
 
     _, quote, question = call("conversations.history")["messages"][:3]
-    assert (quote["text"], quote["thread_ts"]) == ("I do", question["ts"])
+    assert quote["text"] == "I do" and "thread_ts" not in quote
     call("chat.postMessage", text="see https://e.org/", thread_ts=question["ts"])
     entry = User(url, "ada", register=False).get(f"/v1/conversations/{programs['room']}/entries")
     assert int(entry["entries"][-1]["message"]["thread"]) == int(question["ts"].split(".")[1])
-    assert call("conversations.history")["messages"][0]["text"] == "see https://e.org/"
+    assert call("conversations.history")["messages"][2]["reply_count"] == 1
     thread = call("conversations.replies", ts=question["ts"])["messages"]
-    assert [one["text"] for one in thread] == ["who looks?", "I do", "see https://e.org/"]
-    assert not any("subtype" in one for one in thread)
+    assert [one["text"] for one in thread] == ["who looks?", "see <https://e.org/>"]
 
 
 @pytest.mark.parametrize(("version", "name"), [(version, "one") for version in VERSIONS])

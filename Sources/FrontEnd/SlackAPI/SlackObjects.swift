@@ -66,7 +66,7 @@ struct SlackObjects: Sendable {
         let ids = message.mentioned.map { ($0.username, SlackID.user($0.id)) }
         return TextForBots.slack(
             message.message.content.text, ids: Dictionary(ids) { first, _ in first },
-            marksAddresses: !message.isForOlderBot)
+            marksAddresses: true)
     }
 
     func message(_ message: BotMessage, in conversation: ConversationID) -> Fields {
@@ -101,9 +101,9 @@ struct SlackObjects: Sendable {
             ]
         }
         guard let root = message.root else { return [:] }
-        let isBroadcast = !message.isOnlyInThread && !message.isForOlderBot
         return [
-            "thread_ts": SlackID.timestamp(root), "subtype": isBroadcast ? "thread_broadcast" : nil,
+            "thread_ts": SlackID.timestamp(root),
+            "subtype": message.isOnlyInThread ? nil : "thread_broadcast",
         ]
     }
 

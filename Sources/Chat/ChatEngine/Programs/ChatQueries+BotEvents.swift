@@ -107,13 +107,13 @@ extension ChatQueries {
             bodies = [.left(user)]
         case _ where entry.from == bot: bodies = []
         case .message:
-            let message = try botMessage(entry, for: bot, settings)
+            let message = try botMessage(entry, for: bot)
             bodies = message.map { told($0, in: channel, to: bot, settings) } ?? []
         default:
             let target = try entry.body.target.flatMap {
                 try self.entry($0, in: channel.id, for: bot)
             }
-            let body = try target.flatMap { try change(entry.body, of: $0, for: bot, settings) }
+            let body = try target.flatMap { try change(entry.body, of: $0, for: bot) }
             bodies = body.map { [$0] } ?? []
         }
         return bodies.enumerated().map { index, body in
@@ -136,14 +136,14 @@ extension ChatQueries {
     }
 
     private func change(
-        _ body: EntryBody, of target: Entry, for bot: UserID, _ settings: BotSettings
+        _ body: EntryBody, of target: Entry, for bot: UserID
     ) throws -> BotEvent.Body? {
         let stamp = MessageStamp(seq: target.seq, atMs: target.atMs)
         switch body {
         case .edit:
-            guard let message = try botMessage(target, for: bot, settings) else { return nil }
+            guard let message = try botMessage(target, for: bot) else { return nil }
             return .changed(try withReplies([message], in: target.conversation, for: bot)[0])
-        case .erase: return .erased(stamp, of: target.from, root: try root(of: target, settings))
+        case .erase: return .erased(stamp, of: target.from, root: try root(of: target))
         case .annotation(_, .reaction(let emoji, let isRemoved)):
             return .reaction(emoji, isRemoved: isRemoved, on: stamp, of: target.from)
         default: return nil

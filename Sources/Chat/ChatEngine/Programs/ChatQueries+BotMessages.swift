@@ -44,8 +44,7 @@ extension ChatQueries {
     }
 
     /// Nil for an entry that is no message, or an erased one.
-    func botMessage(_ entry: Entry, for bot: UserID, _ settings: BotSettings) throws -> BotMessage?
-    {
+    func botMessage(_ entry: Entry, for bot: UserID) throws -> BotMessage? {
         guard case .message(let message) = entry.body, !message.isErased,
             let author = try user(entry.from)
         else { return nil }
@@ -57,9 +56,8 @@ extension ChatQueries {
             found.mentioned = try message.content.mentions.compactMap { try user($0) }
                 .filter { tags.contains($0.username) }
         }
-        found.root = try root(of: entry, settings)
+        found.root = try root(of: entry)
         found.isOnlyInThread = message.content.isHiddenReply
-        found.isForOlderBot = !settings.knowsThreads
         if message.reactions.isEmpty { return found }
         let others = try reactors(
             to: entry.seq, in: entry.conversation, asker: bot, limit: Self.reactorsMax)
@@ -91,8 +89,8 @@ extension ChatQueries {
     }
 
     /// See ``BotMessage/root``.
-    func root(of entry: Entry, _ settings: BotSettings) throws -> MessageStamp? {
-        try entry.root(for: settings).flatMap { try stamp(of: $0, in: entry.conversation) }
+    func root(of entry: Entry) throws -> MessageStamp? {
+        try entry.body.thread.flatMap { try stamp(of: $0.root, in: entry.conversation) }
     }
 
     /// Nil beyond the log.
@@ -109,14 +107,5 @@ extension ChatQueries {
     {
         guard let head = try view.head(conversation) else { return nil }
         return try view.dedup(conversation, head, author, atMs: 0)?.seq
-    }
-}
-
-extension Entry {
-    /// The message that a bot takes it to be a reply to. Older bots knew threads only as quotes.
-    func root(for settings: BotSettings) -> EntrySequence? {
-        guard case .message(let message) = body else { return nil }
-        let quoted = settings.knowsThreads ? nil : message.content.replyTo
-        return message.content.thread?.root ?? quoted
     }
 }

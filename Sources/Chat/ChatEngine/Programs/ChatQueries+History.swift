@@ -8,45 +8,44 @@ extension ChatQueries {
         throws -> HistoryPage?
     {
         guard try isMember(bot, of: conversation), let head = try view.head(conversation),
-            let settings = try botSettings(bot)
+            try botSettings(bot) != nil
         else { return nil }
         var request = request
         if let seq = request.thread {
-            let root = try stamps(of: seq, in: conversation, for: bot)?.root.seq
-            if root == nil, settings.knowsThreads { return HistoryPage() }
-            request.thread = root ?? seq
+            request.thread = try stamps(of: seq, in: conversation, for: bot)?.root.seq
+            if request.thread == nil { return HistoryPage() }
         }
         guard let seqs = try range(of: request, in: conversation, head) else {
             return HistoryPage()
         }
-        var found = try walk(seqs, of: conversation, request, for: bot, settings)
+        var found = try walk(seqs, of: conversation, request, for: bot)
         found.messages = try withReplies(found.messages, in: conversation, for: bot)
         return found
     }
 
     private func walk(
         _ seqs: ClosedRange<EntrySequence>, of conversation: ConversationID,
-        _ request: HistoryRequest, for bot: UserID, _ settings: BotSettings
+        _ request: HistoryRequest, for bot: UserID
     ) throws -> HistoryPage {
         var found = HistoryPage()
         let isForward = request.thread != nil
         var anchor: PageAnchor =
             isForward ? .after(seqs.lowerBound - 1) : .before(seqs.upperBound + 1)
         var (count, looked) = (clamp(request.limit + 1), 0)
-        while let page = try part(of: conversation, request, anchor, count, for: bot, settings) {
-            try prefetch(in: conversation, page.entries.filter { $0.isIn(request, settings) }) {
-                try botMessage($0, for: bot, settings)
+        while let page = try part(of: conversation, request, anchor, count, for: bot) {
+            try prefetch(in: conversation, page.entries.filter { $0.isIn(request) }) {
+                try botMessage($0, for: bot)
             }
             for entry in isForward ? page.entries : page.entries.reversed() {
                 guard seqs.contains(entry.seq) else { return found }
-                let isWanted = entry.isIn(request, settings)
+                let isWanted = entry.isIn(request)
                 guard looked < Self.entriesPerBotQuestion,
                     !isWanted || found.messages.count < request.limit
                 else {
                     found.next = entry.seq
                     return found
                 }
-                if isWanted, let message = try botMessage(entry, for: bot, settings) {
+                if isWanted, let message = try botMessage(entry, for: bot) {
                     found.messages.append(message)
                 }
                 anchor = isForward ? .after(entry.seq) : .before(entry.seq)
@@ -62,15 +61,15 @@ extension ChatQueries {
         return found
     }
 
-    /// The next entries to look at. Quotes have no index, so for an older bot these are all.
+    /// The next entries to look at.
     private func part(
         of conversation: ConversationID, _ request: HistoryRequest, _ anchor: PageAnchor,
-        _ count: Int, for bot: UserID, _ settings: BotSettings
+        _ count: Int, for bot: UserID
     ) throws -> PageView? {
-        guard let root = request.thread, settings.knowsThreads else {
+        guard let root = request.thread else {
             return try page(
                 of: conversation, asker: bot, anchor: anchor, limit: count,
-                hasReplies: !settings.knowsThreads)
+                hasReplies: false)
         }
         var page = try thread(root, in: conversation, asker: bot, anchor: anchor, limit: count)
         if let first = page?.root, case .after(let seq) = anchor, seq < root {
@@ -115,9 +114,11 @@ extension ChatQueries {
 
 extension Entry {
     /// Whether it is a message that still says something, and belongs to what a bot asks for.
-    fileprivate func isIn(_ request: HistoryRequest, _ settings: BotSettings) -> Bool {
+    fileprivate func isIn(_ request: HistoryRequest) -> Bool {
         guard case .message(let message) = body, !message.isErased else { return false }
-        if let thread = request.thread { return thread == seq || thread == root(for: settings) }
-        return !settings.knowsThreads || !message.content.isHiddenReply
+        if let thread = request.thread {
+            return thread == seq || thread == message.content.thread?.root
+        }
+        return !message.content.isHiddenReply
     }
 }

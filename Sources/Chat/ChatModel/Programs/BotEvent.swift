@@ -161,7 +161,7 @@ package struct BotMessage: Equatable, Sendable {
     package var message: Message
     /// Those whom it mentions by name.
     package var mentioned: [UserView] = []
-    /// The root of the thread in which it is a reply. For an older bot, also what it quotes.
+    /// The root of the thread in which it is a reply.
     package var root: MessageStamp?
     /// It is a reply that the conversation itself does not show.
     package var isOnlyInThread = false
@@ -169,8 +169,6 @@ package struct BotMessage: Equatable, Sendable {
     package var replies: Replies?
     /// Some of those who have reacted, by emoji.
     package var reactors: [String: [UserID]] = [:]
-    /// Its reader lacks ``BotSettings/knowsThreads``.
-    package var isForOlderBot = false
 
     package init(stamp: MessageStamp, author: UserView, message: Message) {
         (self.stamp, self.author, self.message) = (stamp, author, message)

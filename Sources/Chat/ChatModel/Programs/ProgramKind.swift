@@ -50,8 +50,7 @@ package struct BotSettings: Equatable, Sendable {
     package var commands: [String]
     /// The number of its newest socket, which alone gets events.
     package var socket: UInt64 = 0
-    /// It was made at ``ShardLevel/sturdy`` or later, which apply notes. An older bot gets messages
-    /// in the form of release 0.4.0, for which it may have been written.
+    /// Nothing reads it. Level 4 sets it, so replicas must write it to have the same rows.
     package var knowsThreads = false
     /// Who was given its present token: an account, or ``UserID/server`` for the operator's token.
     /// Nil if that happened before level 5, so that any operator may have.

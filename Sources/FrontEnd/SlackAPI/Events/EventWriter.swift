@@ -59,7 +59,7 @@ struct EventWriter: Sendable {
         ])
         switch event.body {
         case .message(let message), .command(_, let message):
-            let isShare = !message.message.content.media.isEmpty && !message.isForOlderBot
+            let isShare = !message.message.content.media.isEmpty
             return inChat.with(objects.message(message, in: id))
                 .with(["subtype": isShare ? "file_share" : nil])
         case .mention(let message):
