@@ -49,16 +49,13 @@ extension WireWriter {
             wire.settings.encryption.sharedWith = change.sharedWith?.description ?? ""
         case .expiry(let expiry):
             (wire.expiry.upTo, wire.expiry.filesOnly) = (expiry.upTo, expiry.isOfFiles)
-            wire.edit = WireEditEntry()
         case .annotation(let target, .reaction(let emoji, let isRemoved)):
             wire.reaction.target = target
             wire.reaction.emoji = emoji
             wire.reaction.remove = isRemoved
-            wire.edit = WireEditEntry()
         case .annotation(let target, .pin(let isRemoved)):
             wire.pin.target = target
             wire.pin.remove = isRemoved
-            wire.edit = WireEditEntry()
         }
         return wire
     }
@@ -104,16 +101,6 @@ extension WireViews {
     }
 
     private static func body(_ wire: WireEntry) throws(ServiceError) -> EntryBody {
-        if wire.hasReaction {
-            let reaction = Annotation.reaction(wire.reaction.emoji, isRemoved: wire.reaction.remove)
-            return .annotation(target: wire.reaction.target, reaction)
-        }
-        if wire.hasPin {
-            return .annotation(target: wire.pin.target, .pin(isRemoved: wire.pin.remove))
-        }
-        if wire.hasExpiry {
-            return .expiry(Expiry(upTo: wire.expiry.upTo, isOfFiles: wire.expiry.filesOnly))
-        }
         switch wire.body {
         // A kind of later versions changes no message that this one knows.
         case nil: return .edit(target: 0, content: MessageContent(text: ""))
@@ -121,6 +108,12 @@ extension WireViews {
         case .edit(let edit):
             return .edit(target: edit.target, content: try content(edit))
         case .erase(let erase): return .erase(target: erase.target)
+        case .reaction(let reaction):
+            return .annotation(
+                target: reaction.target, .reaction(reaction.emoji, isRemoved: reaction.remove))
+        case .pin(let pin): return .annotation(target: pin.target, .pin(isRemoved: pin.remove))
+        case .expiry(let expiry):
+            return .expiry(Expiry(upTo: expiry.upTo, isOfFiles: expiry.filesOnly))
         case .membership(let membership):
             guard let change = MembershipChange(membership.change) else {
                 throw FieldReader.refusal("membership.change", "is not known")

@@ -477,6 +477,14 @@ nonisolated struct WireEntry: @unchecked Sendable {
     set {_uniqueStorage()._body = .erase(newValue)}
   }
 
+  var reaction: WireReactionEntry {
+    get {
+      if case .reaction(let v)? = _storage._body {return v}
+      return WireReactionEntry()
+    }
+    set {_uniqueStorage()._body = .reaction(newValue)}
+  }
+
   var membership: WireMembershipEntry {
     get {
       if case .membership(let v)? = _storage._body {return v}
@@ -493,35 +501,21 @@ nonisolated struct WireEntry: @unchecked Sendable {
     set {_uniqueStorage()._body = .settings(newValue)}
   }
 
-  /// Comes with an empty edit: clients that know no reactions must find a body that they can read.
-  var reaction: WireReactionEntry {
-    get {_storage._reaction ?? WireReactionEntry()}
-    set {_uniqueStorage()._reaction = newValue}
-  }
-  /// Returns true if `reaction` has been explicitly set.
-  var hasReaction: Bool {_storage._reaction != nil}
-  /// Clears the value of `reaction`. Subsequent reads from it will return its default value.
-  mutating func clearReaction() {_uniqueStorage()._reaction = nil}
-
-  /// Comes with an empty edit, too.
   var pin: WirePinEntry {
-    get {_storage._pin ?? WirePinEntry()}
-    set {_uniqueStorage()._pin = newValue}
+    get {
+      if case .pin(let v)? = _storage._body {return v}
+      return WirePinEntry()
+    }
+    set {_uniqueStorage()._body = .pin(newValue)}
   }
-  /// Returns true if `pin` has been explicitly set.
-  var hasPin: Bool {_storage._pin != nil}
-  /// Clears the value of `pin`. Subsequent reads from it will return its default value.
-  mutating func clearPin() {_uniqueStorage()._pin = nil}
 
-  /// And this.
   var expiry: WireExpiryEntry {
-    get {_storage._expiry ?? WireExpiryEntry()}
-    set {_uniqueStorage()._expiry = newValue}
+    get {
+      if case .expiry(let v)? = _storage._body {return v}
+      return WireExpiryEntry()
+    }
+    set {_uniqueStorage()._body = .expiry(newValue)}
   }
-  /// Returns true if `expiry` has been explicitly set.
-  var hasExpiry: Bool {_storage._expiry != nil}
-  /// Clears the value of `expiry`. Subsequent reads from it will return its default value.
-  mutating func clearExpiry() {_uniqueStorage()._expiry = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -529,8 +523,11 @@ nonisolated struct WireEntry: @unchecked Sendable {
     case message(WireMessage)
     case edit(WireEditEntry)
     case erase(WireEraseEntry)
+    case reaction(WireReactionEntry)
     case membership(WireMembershipEntry)
     case settings(WireSettingsEntry)
+    case pin(WirePinEntry)
+    case expiry(WireExpiryEntry)
 
   }
 
@@ -1915,7 +1912,7 @@ nonisolated struct WireResults: Sendable {
   /// for as words.
   var notUnderstood: [String] = []
 
-  /// A similar `q` that has hits, if a search with `languages` has none.
+  /// A similar `q` that has hits, if the search has none.
   var suggestion: String {
     get {_suggestion ?? String()}
     set {_suggestion = newValue}
@@ -2302,9 +2299,6 @@ nonisolated struct WireResume: Sendable {
   // methods supported on all messages.
 
   var epoch: UInt64 = 0
-
-  /// Ignored: without `position` the client gets the whole list.
-  var feed: UInt64 = 0
 
   var have: Dictionary<String,UInt64> = [:]
 
@@ -2724,20 +2718,9 @@ nonisolated struct WirePing: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var feed: UInt64 {
-    get {_feed ?? 0}
-    set {_feed = newValue}
-  }
-  /// Returns true if `feed` has been explicitly set.
-  var hasFeed: Bool {self._feed != nil}
-  /// Clears the value of `feed`. Subsequent reads from it will return its default value.
-  mutating func clearFeed() {self._feed = nil}
-
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
-
-  fileprivate var _feed: UInt64? = nil
 }
 
 nonisolated struct WireServerFrame: @unchecked Sendable {
@@ -2982,15 +2965,6 @@ nonisolated struct WireReady: Sendable {
   /// Clears the value of `epoch`. Subsequent reads from it will return its default value.
   mutating func clearEpoch() {self._epoch = nil}
 
-  var feed: UInt64 {
-    get {_feed ?? 0}
-    set {_feed = newValue}
-  }
-  /// Returns true if `feed` has been explicitly set.
-  var hasFeed: Bool {self._feed != nil}
-  /// Clears the value of `feed`. Subsequent reads from it will return its default value.
-  mutating func clearFeed() {self._feed = nil}
-
   var changed: [WireChanged] = []
 
   var complete: Bool {
@@ -3013,7 +2987,6 @@ nonisolated struct WireReady: Sendable {
   init() {}
 
   fileprivate var _epoch: UInt64? = nil
-  fileprivate var _feed: UInt64? = nil
   fileprivate var _complete: Bool? = nil
 }
 
@@ -3158,23 +3131,12 @@ nonisolated struct WirePong: Sendable {
 
   var serverTimeMs: UInt64 = 0
 
-  var feed: UInt64 {
-    get {_feed ?? 0}
-    set {_feed = newValue}
-  }
-  /// Returns true if `feed` has been explicitly set.
-  var hasFeed: Bool {self._feed != nil}
-  /// Clears the value of `feed`. Subsequent reads from it will return its default value.
-  mutating func clearFeed() {self._feed = nil}
-
   /// Opaque. Every change up to it was sent before on this socket.
   var position: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
-
-  fileprivate var _feed: UInt64? = nil
 }
 
 nonisolated struct WireDone: Sendable {
@@ -3237,22 +3199,12 @@ nonisolated struct WireClosing: Sendable {
   /// Clears the value of `waitMs`. Subsequent reads from it will return its default value.
   mutating func clearWaitMs() {self._waitMs = nil}
 
-  var node: String {
-    get {_node ?? String()}
-    set {_node = newValue}
-  }
-  /// Returns true if `node` has been explicitly set.
-  var hasNode: Bool {self._node != nil}
-  /// Clears the value of `node`. Subsequent reads from it will return its default value.
-  mutating func clearNode() {self._node = nil}
-
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _resume: Bool? = nil
   fileprivate var _waitMs: UInt64? = nil
-  fileprivate var _node: String? = nil
 }
 
 nonisolated struct WireNewAccount: Sendable {
@@ -3336,38 +3288,56 @@ nonisolated struct WireNewSession: Sendable {
   fileprivate var _code: String? = nil
 }
 
-nonisolated struct WireSignedIn: Sendable {
+nonisolated struct WireSignedIn: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var user: WireUser {
-    get {_user ?? WireUser()}
-    set {_user = newValue}
+    get {_storage._user ?? WireUser()}
+    set {_uniqueStorage()._user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {self._user != nil}
+  var hasUser: Bool {_storage._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {self._user = nil}
+  mutating func clearUser() {_uniqueStorage()._user = nil}
 
-  var device: String = String()
+  var device: String {
+    get {_storage._device}
+    set {_uniqueStorage()._device = newValue}
+  }
 
-  var token: String = String()
+  var token: String {
+    get {_storage._token}
+    set {_uniqueStorage()._token = newValue}
+  }
 
-  var expiresAtMs: UInt64 = 0
+  var expiresAtMs: UInt64 {
+    get {_storage._expiresAtMs}
+    set {_uniqueStorage()._expiresAtMs = newValue}
+  }
 
-  var websocketURL: String = String()
+  var websocketURL: String {
+    get {_storage._websocketURL}
+    set {_uniqueStorage()._websocketURL = newValue}
+  }
 
-  var nodes: [WireNode] = []
+  var nodes: [WireNode] {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
 
   /// The token can only set up a second factor, until that is done.
-  var needsSecondFactor: Bool = false
+  var needsSecondFactor: Bool {
+    get {_storage._needsSecondFactor}
+    set {_uniqueStorage()._needsSecondFactor = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _user: WireUser? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireTicket: Sendable {
@@ -4982,40 +4952,58 @@ nonisolated struct WireSecondFactorProof: Sendable {
 }
 
 /// An incoming webhook. `id` and `name` are those of its account.
-nonisolated struct WireWebhook: Sendable {
+nonisolated struct WireWebhook: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var id: String = String()
+  var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
-  var name: String = String()
+  var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  var conversation: String = String()
+  var conversation: String {
+    get {_storage._conversation}
+    set {_uniqueStorage()._conversation = newValue}
+  }
 
   /// Absent if an operator made it.
   var by: WireUser {
-    get {_by ?? WireUser()}
-    set {_by = newValue}
+    get {_storage._by ?? WireUser()}
+    set {_uniqueStorage()._by = newValue}
   }
   /// Returns true if `by` has been explicitly set.
-  var hasBy: Bool {self._by != nil}
+  var hasBy: Bool {_storage._by != nil}
   /// Clears the value of `by`. Subsequent reads from it will return its default value.
-  mutating func clearBy() {self._by = nil}
+  mutating func clearBy() {_uniqueStorage()._by = nil}
 
-  var createdAtMs: UInt64 = 0
+  var createdAtMs: UInt64 {
+    get {_storage._createdAtMs}
+    set {_uniqueStorage()._createdAtMs = newValue}
+  }
 
   /// Only in the answer that makes it.
-  var url: String = String()
+  var url: String {
+    get {_storage._url}
+    set {_uniqueStorage()._url = newValue}
+  }
 
   /// The title of its group.
-  var title: String = String()
+  var title: String {
+    get {_storage._title}
+    set {_uniqueStorage()._title = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _by: WireUser? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireWebhooks: Sendable {
@@ -5059,40 +5047,58 @@ nonisolated struct WireNewWebhook: Sendable {
   init() {}
 }
 
-nonisolated struct WireBot: Sendable {
+nonisolated struct WireBot: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var user: WireUser {
-    get {_user ?? WireUser()}
-    set {_user = newValue}
+    get {_storage._user ?? WireUser()}
+    set {_uniqueStorage()._user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {self._user != nil}
+  var hasUser: Bool {_storage._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {self._user = nil}
+  mutating func clearUser() {_uniqueStorage()._user = nil}
 
   /// Absent if the bot takes its events by Socket Mode.
-  var eventsURL: String = String()
+  var eventsURL: String {
+    get {_storage._eventsURL}
+    set {_uniqueStorage()._eventsURL = newValue}
+  }
 
-  var commands: [String] = []
+  var commands: [String] {
+    get {_storage._commands}
+    set {_uniqueStorage()._commands = newValue}
+  }
 
   /// The three secrets are only in the answer that makes them.
-  var token: String = String()
+  var token: String {
+    get {_storage._token}
+    set {_uniqueStorage()._token = newValue}
+  }
 
-  var appToken: String = String()
+  var appToken: String {
+    get {_storage._appToken}
+    set {_uniqueStorage()._appToken = newValue}
+  }
 
-  var signingSecret: String = String()
+  var signingSecret: String {
+    get {_storage._signingSecret}
+    set {_uniqueStorage()._signingSecret = newValue}
+  }
 
   /// Its account was disabled or signed out, so it needs a new token.
-  var signedOut: Bool = false
+  var signedOut: Bool {
+    get {_storage._signedOut}
+    set {_uniqueStorage()._signedOut = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _user: WireUser? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireBots: Sendable {
@@ -5369,9 +5375,6 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _from: String = String()
     var _atMs: UInt64 = 0
     var _body: WireEntry.OneOf_Body?
-    var _reaction: WireReactionEntry? = nil
-    var _pin: WirePinEntry? = nil
-    var _expiry: WireExpiryEntry? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5389,9 +5392,6 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _from = source._from
       _atMs = source._atMs
       _body = source._body
-      _reaction = source._reaction
-      _pin = source._pin
-      _expiry = source._expiry
     }
   }
 
@@ -5455,7 +5455,19 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
             _storage._body = .erase(v)
           }
         }()
-        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._reaction) }()
+        case 10: try {
+          var v: WireReactionEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .reaction(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .reaction(v)
+          }
+        }()
         case 11: try {
           var v: WireMembershipEntry?
           var hadOneofValue = false
@@ -5482,8 +5494,32 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
             _storage._body = .settings(v)
           }
         }()
-        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._pin) }()
-        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._expiry) }()
+        case 13: try {
+          var v: WirePinEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .pin(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .pin(v)
+          }
+        }()
+        case 14: try {
+          var v: WireExpiryEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .expiry(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .expiry(v)
+          }
+        }()
         default: break
         }
       }
@@ -5527,12 +5563,10 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         guard case .erase(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
       }()
-      default: break
-      }
-      try { if let v = _storage._reaction {
+      case .reaction?: try {
+        guard case .reaction(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-      } }()
-      switch _storage._body {
+      }()
       case .membership?: try {
         guard case .membership(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
@@ -5541,14 +5575,16 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         guard case .settings(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
       }()
-      default: break
-      }
-      try { if let v = _storage._pin {
+      case .pin?: try {
+        guard case .pin(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-      } }()
-      try { if let v = _storage._expiry {
+      }()
+      case .expiry?: try {
+        guard case .expiry(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-      } }()
+      }()
+      case nil: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5565,9 +5601,6 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._from != rhs_storage._from {return false}
         if _storage._atMs != rhs_storage._atMs {return false}
         if _storage._body != rhs_storage._body {return false}
-        if _storage._reaction != rhs_storage._reaction {return false}
-        if _storage._pin != rhs_storage._pin {return false}
-        if _storage._expiry != rhs_storage._expiry {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -7941,7 +7974,7 @@ nonisolated extension WireAuth: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Resume"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}feed\0\u{1}have\0\u{3}users_ms\0\u{1}position\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{2}\u{2}have\0\u{3}users_ms\0\u{1}position\0\u{c}\u{2}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7950,7 +7983,6 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.feed) }()
       case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt64>.self, value: &self.have) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self._usersMs) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self._position) }()
@@ -7967,9 +7999,6 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.epoch != 0 {
       try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
     }
-    if self.feed != 0 {
-      try visitor.visitSingularUInt64Field(value: self.feed, fieldNumber: 2)
-    }
     if !self.have.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt64>.self, value: self.have, fieldNumber: 3)
     }
@@ -7984,7 +8013,6 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
   static func ==(lhs: WireResume, rhs: WireResume) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
-    if lhs.feed != rhs.feed {return false}
     if lhs.have != rhs.have {return false}
     if lhs._usersMs != rhs._usersMs {return false}
     if lhs._position != rhs._position {return false}
@@ -8643,33 +8671,18 @@ nonisolated extension WireActivity: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WirePing: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Ping"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}feed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{c}\u{1}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self._feed) }()
-      default: break
-      }
-    }
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._feed {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 1)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WirePing, rhs: WirePing) -> Bool {
-    if lhs._feed != rhs._feed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9113,7 +9126,7 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Ready"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}epoch\0\u{1}feed\0\u{1}changed\0\u{1}complete\0\u{1}position\0\u{1}partial\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}epoch\0\u{2}\u{2}changed\0\u{1}complete\0\u{1}position\0\u{1}partial\0\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9124,7 +9137,6 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.device) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self._epoch) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._feed) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.changed) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._complete) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.position) }()
@@ -9148,9 +9160,6 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try { if let v = self._epoch {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
     } }()
-    try { if let v = self._feed {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
-    } }()
     if !self.changed.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.changed, fieldNumber: 5)
     }
@@ -9170,7 +9179,6 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.user != rhs.user {return false}
     if lhs.device != rhs.device {return false}
     if lhs._epoch != rhs._epoch {return false}
-    if lhs._feed != rhs._feed {return false}
     if lhs.changed != rhs.changed {return false}
     if lhs._complete != rhs._complete {return false}
     if lhs.position != rhs.position {return false}
@@ -9403,7 +9411,7 @@ nonisolated extension WireTyping: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WirePong: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Pong"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}server_time_ms\0\u{1}feed\0\u{1}position\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}server_time_ms\0\u{2}\u{2}position\0\u{c}\u{2}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9412,7 +9420,6 @@ nonisolated extension WirePong: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.serverTimeMs) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._feed) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.position) }()
       default: break
       }
@@ -9420,16 +9427,9 @@ nonisolated extension WirePong: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
     if self.serverTimeMs != 0 {
       try visitor.visitSingularUInt64Field(value: self.serverTimeMs, fieldNumber: 1)
     }
-    try { if let v = self._feed {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
-    } }()
     if !self.position.isEmpty {
       try visitor.visitSingularStringField(value: self.position, fieldNumber: 3)
     }
@@ -9438,7 +9438,6 @@ nonisolated extension WirePong: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
   static func ==(lhs: WirePong, rhs: WirePong) -> Bool {
     if lhs.serverTimeMs != rhs.serverTimeMs {return false}
-    if lhs._feed != rhs._feed {return false}
     if lhs.position != rhs.position {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -9510,7 +9509,7 @@ nonisolated extension WireErrorAnswer: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireClosing: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Closing"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}resume\0\u{3}wait_ms\0\u{1}node\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}resume\0\u{3}wait_ms\0\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9521,7 +9520,6 @@ nonisolated extension WireClosing: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.code) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self._resume) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self._waitMs) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self._node) }()
       default: break
       }
     }
@@ -9541,9 +9539,6 @@ nonisolated extension WireClosing: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._waitMs {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
     } }()
-    try { if let v = self._node {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9551,7 +9546,6 @@ nonisolated extension WireClosing: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.code != rhs.code {return false}
     if lhs._resume != rhs._resume {return false}
     if lhs._waitMs != rhs._waitMs {return false}
-    if lhs._node != rhs._node {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9664,61 +9658,109 @@ nonisolated extension WireSignedIn: SwiftProtobuf.Message, SwiftProtobuf._Messag
   static let protoMessageName: String = _protobuf_package + ".SignedIn"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}token\0\u{3}expires_at_ms\0\u{3}websocket_url\0\u{1}nodes\0\u{3}needs_second_factor\0")
 
+  fileprivate class _StorageClass {
+    var _user: WireUser? = nil
+    var _device: String = String()
+    var _token: String = String()
+    var _expiresAtMs: UInt64 = 0
+    var _websocketURL: String = String()
+    var _nodes: [WireNode] = []
+    var _needsSecondFactor: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _user = source._user
+      _device = source._device
+      _token = source._token
+      _expiresAtMs = source._expiresAtMs
+      _websocketURL = source._websocketURL
+      _nodes = source._nodes
+      _needsSecondFactor = source._needsSecondFactor
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._user) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.device) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.token) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.expiresAtMs) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.websocketURL) }()
-      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.nodes) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.needsSecondFactor) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._device) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._token) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresAtMs) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._websocketURL) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._nodes) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._needsSecondFactor) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._user {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.device.isEmpty {
-      try visitor.visitSingularStringField(value: self.device, fieldNumber: 2)
-    }
-    if !self.token.isEmpty {
-      try visitor.visitSingularStringField(value: self.token, fieldNumber: 3)
-    }
-    if self.expiresAtMs != 0 {
-      try visitor.visitSingularUInt64Field(value: self.expiresAtMs, fieldNumber: 4)
-    }
-    if !self.websocketURL.isEmpty {
-      try visitor.visitSingularStringField(value: self.websocketURL, fieldNumber: 5)
-    }
-    if !self.nodes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.nodes, fieldNumber: 6)
-    }
-    if self.needsSecondFactor != false {
-      try visitor.visitSingularBoolField(value: self.needsSecondFactor, fieldNumber: 7)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._user {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._device.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._device, fieldNumber: 2)
+      }
+      if !_storage._token.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._token, fieldNumber: 3)
+      }
+      if _storage._expiresAtMs != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._expiresAtMs, fieldNumber: 4)
+      }
+      if !_storage._websocketURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._websocketURL, fieldNumber: 5)
+      }
+      if !_storage._nodes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._nodes, fieldNumber: 6)
+      }
+      if _storage._needsSecondFactor != false {
+        try visitor.visitSingularBoolField(value: _storage._needsSecondFactor, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireSignedIn, rhs: WireSignedIn) -> Bool {
-    if lhs._user != rhs._user {return false}
-    if lhs.device != rhs.device {return false}
-    if lhs.token != rhs.token {return false}
-    if lhs.expiresAtMs != rhs.expiresAtMs {return false}
-    if lhs.websocketURL != rhs.websocketURL {return false}
-    if lhs.nodes != rhs.nodes {return false}
-    if lhs.needsSecondFactor != rhs.needsSecondFactor {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._device != rhs_storage._device {return false}
+        if _storage._token != rhs_storage._token {return false}
+        if _storage._expiresAtMs != rhs_storage._expiresAtMs {return false}
+        if _storage._websocketURL != rhs_storage._websocketURL {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._needsSecondFactor != rhs_storage._needsSecondFactor {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12275,61 +12317,109 @@ nonisolated extension WireWebhook: SwiftProtobuf.Message, SwiftProtobuf._Message
   static let protoMessageName: String = _protobuf_package + ".Webhook"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}conversation\0\u{1}by\0\u{3}created_at_ms\0\u{1}url\0\u{1}title\0")
 
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _name: String = String()
+    var _conversation: String = String()
+    var _by: WireUser? = nil
+    var _createdAtMs: UInt64 = 0
+    var _url: String = String()
+    var _title: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _name = source._name
+      _conversation = source._conversation
+      _by = source._by
+      _createdAtMs = source._createdAtMs
+      _url = source._url
+      _title = source._title
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._by) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.createdAtMs) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.url) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.title) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._conversation) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._by) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdAtMs) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._url) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._title) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.id.isEmpty {
-      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
-    }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
-    }
-    if !self.conversation.isEmpty {
-      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 3)
-    }
-    try { if let v = self._by {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    } }()
-    if self.createdAtMs != 0 {
-      try visitor.visitSingularUInt64Field(value: self.createdAtMs, fieldNumber: 5)
-    }
-    if !self.url.isEmpty {
-      try visitor.visitSingularStringField(value: self.url, fieldNumber: 6)
-    }
-    if !self.title.isEmpty {
-      try visitor.visitSingularStringField(value: self.title, fieldNumber: 7)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._conversation.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._conversation, fieldNumber: 3)
+      }
+      try { if let v = _storage._by {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._createdAtMs != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._createdAtMs, fieldNumber: 5)
+      }
+      if !_storage._url.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._url, fieldNumber: 6)
+      }
+      if !_storage._title.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._title, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireWebhook, rhs: WireWebhook) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.conversation != rhs.conversation {return false}
-    if lhs._by != rhs._by {return false}
-    if lhs.createdAtMs != rhs.createdAtMs {return false}
-    if lhs.url != rhs.url {return false}
-    if lhs.title != rhs.title {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._conversation != rhs_storage._conversation {return false}
+        if _storage._by != rhs_storage._by {return false}
+        if _storage._createdAtMs != rhs_storage._createdAtMs {return false}
+        if _storage._url != rhs_storage._url {return false}
+        if _storage._title != rhs_storage._title {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12418,61 +12508,109 @@ nonisolated extension WireBot: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
   static let protoMessageName: String = _protobuf_package + ".Bot"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{3}events_url\0\u{1}commands\0\u{1}token\0\u{3}app_token\0\u{3}signing_secret\0\u{3}signed_out\0")
 
+  fileprivate class _StorageClass {
+    var _user: WireUser? = nil
+    var _eventsURL: String = String()
+    var _commands: [String] = []
+    var _token: String = String()
+    var _appToken: String = String()
+    var _signingSecret: String = String()
+    var _signedOut: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _user = source._user
+      _eventsURL = source._eventsURL
+      _commands = source._commands
+      _token = source._token
+      _appToken = source._appToken
+      _signingSecret = source._signingSecret
+      _signedOut = source._signedOut
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._user) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.eventsURL) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.commands) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.token) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.appToken) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.signingSecret) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.signedOut) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._eventsURL) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._commands) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._token) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._appToken) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._signingSecret) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._signedOut) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._user {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.eventsURL.isEmpty {
-      try visitor.visitSingularStringField(value: self.eventsURL, fieldNumber: 2)
-    }
-    if !self.commands.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.commands, fieldNumber: 3)
-    }
-    if !self.token.isEmpty {
-      try visitor.visitSingularStringField(value: self.token, fieldNumber: 4)
-    }
-    if !self.appToken.isEmpty {
-      try visitor.visitSingularStringField(value: self.appToken, fieldNumber: 5)
-    }
-    if !self.signingSecret.isEmpty {
-      try visitor.visitSingularStringField(value: self.signingSecret, fieldNumber: 6)
-    }
-    if self.signedOut != false {
-      try visitor.visitSingularBoolField(value: self.signedOut, fieldNumber: 7)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._user {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._eventsURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._eventsURL, fieldNumber: 2)
+      }
+      if !_storage._commands.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._commands, fieldNumber: 3)
+      }
+      if !_storage._token.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._token, fieldNumber: 4)
+      }
+      if !_storage._appToken.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._appToken, fieldNumber: 5)
+      }
+      if !_storage._signingSecret.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._signingSecret, fieldNumber: 6)
+      }
+      if _storage._signedOut != false {
+        try visitor.visitSingularBoolField(value: _storage._signedOut, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBot, rhs: WireBot) -> Bool {
-    if lhs._user != rhs._user {return false}
-    if lhs.eventsURL != rhs.eventsURL {return false}
-    if lhs.commands != rhs.commands {return false}
-    if lhs.token != rhs.token {return false}
-    if lhs.appToken != rhs.appToken {return false}
-    if lhs.signingSecret != rhs.signingSecret {return false}
-    if lhs.signedOut != rhs.signedOut {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._eventsURL != rhs_storage._eventsURL {return false}
+        if _storage._commands != rhs_storage._commands {return false}
+        if _storage._token != rhs_storage._token {return false}
+        if _storage._appToken != rhs_storage._appToken {return false}
+        if _storage._signingSecret != rhs_storage._signingSecret {return false}
+        if _storage._signedOut != rhs_storage._signedOut {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -175,11 +175,11 @@ package enum WireSchema: String, Sendable {
             "message":{"$ref":"#/components/schemas/Message"},\#
             "edit":{"$ref":"#/components/schemas/EditEntry"},\#
             "erase":{"$ref":"#/components/schemas/EraseEntry"},\#
+            "reaction":{"$ref":"#/components/schemas/ReactionEntry"},\#
             "membership":{"$ref":"#/components/schemas/MembershipEntry"},\#
             "settings":{"$ref":"#/components/schemas/SettingsEntry"},\#
-            "reaction":{"$ref":"#/components/schemas/ReactionEntry","description":"Comes with an empty edit: clients that know no reactions must find a body that they can read."},\#
-            "pin":{"$ref":"#/components/schemas/PinEntry","description":"Comes with an empty edit, too."},\#
-            "expiry":{"$ref":"#/components/schemas/ExpiryEntry","description":"And this."}\#
+            "pin":{"$ref":"#/components/schemas/PinEntry"},\#
+            "expiry":{"$ref":"#/components/schemas/ExpiryEntry"}\#
             }}
             """#
         case .message:
@@ -485,7 +485,7 @@ package enum WireSchema: String, Sendable {
             "indexing":{"type":"boolean"},\#
             "sealedNotSearched":{"type":"boolean"},\#
             "notUnderstood":{"type":"array","items":{"type":"string"},"description":"Parts of `q` that look like an operator and are none, as they were written: they are searched for as words."},\#
-            "suggestion":{"type":"string","description":"A similar `q` that has hits, if a search with `languages` has none."}\#
+            "suggestion":{"type":"string","description":"A similar `q` that has hits, if the search has none."}\#
             }}
             """#
         case .hit:
@@ -568,7 +568,6 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","properties":{\#
             "epoch":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
-            "feed":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Ignored: without `position` the client gets the whole list."},\#
             "have":{"type":"object","additionalProperties":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"}},\#
             "usersMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Server time (hello, pong) up to which the client knows the names and pictures of others: what changed since then is told again."},\#
             "position":{"type":"string","description":"The `position` of a complete `ready` or of a later `pong`."}\#
@@ -694,7 +693,6 @@ package enum WireSchema: String, Sendable {
         case .ping:
             #"""
             {"type":"object","properties":{\#
-            "feed":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"}\#
             }}
             """#
         case .serverFrame:
@@ -737,7 +735,6 @@ package enum WireSchema: String, Sendable {
             "user":{"type":"string"},\#
             "device":{"type":"string"},\#
             "epoch":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
-            "feed":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
             "changed":{"type":"array","items":{"$ref":"#/components/schemas/Changed"}},\#
             "complete":{"type":"boolean"},\#
             "position":{"type":"string","description":"Opaque. The client stores it once the list is complete, and resumes with it."},\#
@@ -789,7 +786,6 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","properties":{\#
             "serverTimeMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
-            "feed":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
             "position":{"type":"string","description":"Opaque. Every change up to it was sent before on this socket."}\#
             }}
             """#
@@ -811,8 +807,7 @@ package enum WireSchema: String, Sendable {
             {"type":"object","properties":{\#
             "code":{"type":"integer","minimum":0,"maximum":4294967295},\#
             "resume":{"type":"boolean"},\#
-            "waitMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
-            "node":{"type":"string"}\#
+            "waitMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"}\#
             }}
             """#
         case .newAccount:

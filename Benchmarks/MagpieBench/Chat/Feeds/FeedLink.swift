@@ -8,7 +8,6 @@ final class FeedLink: MagpieSocket {
     /// How far a client has followed its feed: the body of `auth.resume`.
     struct Cursor: Codable, Equatable, Sendable {
         var epoch: String?
-        var feed: String?
         var position: String?
     }
 
@@ -26,7 +25,6 @@ final class FeedLink: MagpieSocket {
         struct Skipped: Decodable {}
         struct Body: Decodable {
             let epoch: String?
-            let feed: String?
             let position: String?
             let changed: [Skipped]?
             let complete: Bool?
@@ -52,7 +50,7 @@ final class FeedLink: MagpieSocket {
 
     func ping(_ answer: @escaping (Exchange) -> Void) {
         isPinging = true
-        ask(#"{"id":"2","ping":{"feed":"\#(exchange.cursor.feed ?? "0")"}}"#, answer)
+        ask(#"{"id":"2","ping":{}}"#, answer)
     }
 
     private func ask(_ frame: String, _ answer: @escaping (Exchange) -> Void) {
@@ -71,7 +69,7 @@ final class FeedLink: MagpieSocket {
         guard let body = frame.ready ?? frame.changed ?? frame.pong else { return }
         let known = exchange.cursor
         exchange.cursor = Cursor(
-            epoch: body.epoch ?? known.epoch, feed: body.feed ?? known.feed,
+            epoch: body.epoch ?? known.epoch,
             position: body.position ?? known.position)
         exchange.conversations += body.changed?.count ?? 0
         // A ping may be answered by `changed` first.

@@ -25,9 +25,6 @@ package struct FeedPosition: Equatable, Sendable {
         turns.map { $0.map { String($0, radix: 36) } ?? "" }.joined(separator: ".")
     }
 
-    /// For programs that know only the field `feed`: a number that grows with every change.
-    package var number: UInt64 { turns.reduce(0) { $0 &+ ($1 ?? 0) } }
-
     /// Sets the turn of a data shard.
     package mutating func set(_ turn: Turn, of shard: UInt32, in map: ShardMap) {
         let index = Int(shard - map.dataShards[0])

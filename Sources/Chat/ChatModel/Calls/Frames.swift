@@ -166,7 +166,6 @@ package enum CloseCode: UInt16, Sendable, CaseIterable {
     case accountDisabled = 4501
     case deviceRevoked = 4502
     case protocolError = 4503
-    case version = 4504
     case frameTooLarge = 4506
 
     /// True when the client may come back unaided and resume.

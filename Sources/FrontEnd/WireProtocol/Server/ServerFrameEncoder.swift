@@ -77,7 +77,7 @@ package enum ServerFrameEncoder {
         case .pong(let serverTimeMs, let position):
             var wire = WirePong()
             wire.serverTimeMs = serverTimeMs
-            (wire.feed, wire.position) = (position.number, position.token)
+            wire.position = position.token
             return .pong(wire)
         case .done: return .done(WireDone())
         case .error(let error):
@@ -110,7 +110,6 @@ package enum ServerFrameEncoder {
         wire.user = ready.user.description
         wire.device = ready.device.description
         wire.epoch = ready.epoch
-        wire.feed = ready.changes.position.number
         wire.position = ready.changes.position.token
         wire.changed = ready.changes.changed.map(writer.changed)
         wire.complete = ready.changes.isComplete
