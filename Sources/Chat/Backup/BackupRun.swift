@@ -154,10 +154,8 @@ package final class BackupRun {
     private func endRows() throws {
         guard let manifest else { preconditionFailure("rows come after the beginning") }
         let origin = manifest.origin
-        // Where it goes without saying, the line is left out: then 0.3.0 reads the list too.
-        let isOnlyLine = try repository.backups(inLineOf: origin) == names
         let list = ErasureList(
-            atMs: origin.atMs, erasures: erasures, epoch: isOnlyLine ? nil : origin.epoch)
+            atMs: origin.atMs, erasures: erasures, epoch: origin.epoch)
         // Skipped rows may hold the very erasures that a lost list had.
         for number in [number] + (manifest.skipped.isEmpty ? lostLists : []) {
             let name = BackupFormat.name(ofErasures: number)

@@ -20,7 +20,7 @@ package struct LaterErasures: Sendable {
 struct ErasureList {
     var atMs: Milliseconds
     var erasures: Erasures
-    /// The line of history; nil if the place held no other, and in all lists of 0.3.0.
+    /// The line of history; nil in an old list of a place that held no other.
     var epoch: UInt64?
 
     var encoded: [UInt8] {
@@ -28,7 +28,6 @@ struct ErasureList {
         writer.write(varint: atMs)
         erasures.write(to: &writer)
         if epoch != nil || erasures.hasDropped { writer.write(varint: epoch ?? 0) }
-        // An earlier release takes a longer list for damaged, and warns that erasures are missing.
         if erasures.hasDropped {
             writer.write(flag: epoch != nil)
             erasures.writeDropped(to: &writer)

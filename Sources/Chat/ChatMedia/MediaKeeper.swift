@@ -44,10 +44,9 @@ package final class MediaKeeper: Sendable {
         }
     }
 
-    /// For a file that no node can read. The words are those of the first release, whose answers
-    /// are checked byte for byte; the remedy is `magpie-dump blob restore`.
-    package static let damaged = ServiceError(
-        .internal, "the blob's bytes are damaged; restore its volume")
+    /// For a file that no node can read.
+    package static let damaged: ServiceError = ServiceError(
+        .internal, "the file is damaged; its operator can use 'magpie-dump blob restore'")
     private static let unreachable = ServiceError(
         .unavailable, "no node that has this file can be reached; try again later",
         retryAfterMs: 2_000)

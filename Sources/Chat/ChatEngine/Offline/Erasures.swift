@@ -115,7 +115,7 @@ package struct Erasures: Equatable, Sendable {
         }
     }
 
-    /// Appends its bytes, except those of dropped messages, which releases up to 0.4.0 do not know.
+    /// Appends its bytes, except those of dropped messages.
     package func write(to writer: inout ByteWriter) {
         writer.write(varint: UInt64(messages.count))
         for fingerprint in messages.sorted() { writer.write(fixed: fingerprint) }

@@ -128,10 +128,7 @@ async function takePush({ title, body, tag: place, navigate, data }) {
   const pages = await clients.matchAll({ type: "window" });
   const decrypted = await self.decryptedBody?.({ body, tag: conversation, data });
   const standing = await registration.getNotifications();
-  // A node of 0.4.0 does not say whether a long message names the user, but the page may have.
-  const same = standing.find((one) => one.tag.startsWith(conversation) && one.data?.seq === seq);
-  const isCall = subject.isCall || Boolean(same?.data.isCall);
-  const tag = isCall ? `${place}/call` : place;
+  const tag = subject.isCall ? `${place}/call` : place;
   const told = standing.find((one) => one.tag === tag && one.data?.seq >= seq);
   const shown = registration.showNotification(title, {
     body: decrypted ?? (told && body.endsWith("🔒") ? told.body : body),
@@ -139,7 +136,7 @@ async function takePush({ title, body, tag: place, navigate, data }) {
     navigate,
     renotify: !told,
     icon: "icon-192.png",
-    data: { seq, ...subject, isCall, address: navigate },
+    data: { seq, ...subject, address: navigate },
   });
   await shelve(data, title).catch(ignoreExpected);
   for (const page of pages) page.postMessage({ isPushed: true });

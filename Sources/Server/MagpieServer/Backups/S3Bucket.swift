@@ -63,7 +63,7 @@ struct S3Bucket {
         host = (isInHost ? bucket + "." : "") + name + (url.port.map { ":\($0)" } ?? "")
         origin = "\(scheme)://\(host)"
         let own = url.path.split(separator: "/").map { PercentEncoding.encode(String($0)) }
-        // Consoles show endpoints that end with the bucket, and release 0.3.0 took them.
+        // Consoles show endpoints that end with the bucket.
         let steps = (own == [bucket] ? [] : own) + (isInHost ? [] : [bucket])
         root = "/" + steps.map { $0 + "/" }.joined()
     }

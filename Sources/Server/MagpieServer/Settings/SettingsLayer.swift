@@ -85,11 +85,6 @@ extension SettingsLayer {
             let items = text.split(separator: ",").map { Node($0.trimmed) }
             return take(setting.isList ? Node(items) : Node(text), for: setting, from: .variable)
         }
-        // Earlier releases ignored the variable, so a mere name in it must not prevent a start.
-        guard text.contains(":") else {
-            return warnings.append(
-                "\(setting.variable) is ignored; expected \(setting.form.expectation)")
-        }
         do throws(ConfigurationError) {
             let members = try SettingsFile.members(in: Array(text.utf8), named: setting.variable)
             take(.mapping(members), for: setting, from: .variable)

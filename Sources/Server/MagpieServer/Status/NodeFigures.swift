@@ -93,7 +93,6 @@ struct NodeFigures {
         lines.add("links_broken", "Nodes that others reach, and this one not.", own.missed.count)
     }
 
-    /// The names in microseconds were released, so they stay beside those in seconds.
     private func addLogTurns(to lines: inout MetricLines) {
         let (total, longest) = (store.logTurnMicroseconds, store.logTurnMicrosecondsMax)
         lines.count(
@@ -101,8 +100,6 @@ struct NodeFigures {
         lines.seconds(
             "log_turn_seconds_total", "Time that they took.", Double(total) / 1e6, kind: "counter")
         lines.seconds("log_turn_max_seconds", "The longest since the start.", Double(longest) / 1e6)
-        lines.count("log_turn_microseconds_total", "Older form of log_turn_seconds_total.", total)
-        lines.add("log_turn_microseconds_max", "Older form of log_turn_max_seconds.", longest)
     }
 
     /// What the limits refused, by what there was too much of.

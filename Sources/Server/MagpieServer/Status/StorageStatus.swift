@@ -102,7 +102,6 @@ enum StorageStatus {
         lines.seconds(
             "scrub_finished_timestamp_seconds", "When the last one ended.", Double(finishedMs) / 1e3
         )
-        lines.add("scrub_finished_ms", "The same in milliseconds, its older form.", finishedMs)
         lines.add("scrub_bytes", "Bytes checked since the start.", scrub.bytes)
         lines.add("scrub_yields", "Times that it gave way since the start.", scrub.yields)
         lines.add("scrub_unread", "Tables that the last round could not read.", last?.unread ?? 0)

@@ -37,7 +37,7 @@ class ThreadDraft {
     const { text, replyTo } = this;
     this.epoch = epoch;
     this.#editedAt = Math.max(Date.now(), this.#editedAt + 1);
-    // Without `isUnsaved`: a page of 0.4.0 would send such a draft to the server.
+    // It has no `isUnsaved`, since a thread's draft never goes to the server.
     const record = { id: this.#id, text, replyTo, epoch, editedAt: this.#editedAt };
     if (text || replyTo) shelf.put("drafts", record);
     else shelf.delete("drafts", record.id);

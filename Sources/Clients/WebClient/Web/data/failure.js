@@ -3,15 +3,6 @@
 // Every catch throws its error again or hands it to `ignoreExpected`, directly or through
 // `messageOf`. Tools/lint checks that.
 
-// A page of 0.4.0 keeps its modules inside joined.js. If it is still open after an upgrade, its
-// next import() brings second copies of them, with none of its state, so it has to reload. The
-// check is here because every import that needs such state leads to this file. That page takes the
-// error for missing code.
-if (globalThis.document?.querySelector('link[href="joined.js"]')) {
-  location.reload();
-  throw new TypeError("Importing a module of a later release");
-}
-
 // These names mean that the browser or the user has declined. Other DOMExceptions, as
 // InvalidStateError, mostly follow from a wrong call, so a caller that expects one must name it.
 const DECLINED =

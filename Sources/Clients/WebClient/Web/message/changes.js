@@ -2,8 +2,7 @@
 //
 // Such an item has `change`: {verb, fields, isEncrypted, editedAtMs?}. `fields` are those of the
 // frame, and `isEncrypted` marks an edit that must never leave plain. `editedAtMs` is that of the
-// text which an edit is meant to replace. The item's `body` is empty: a tab of an earlier release
-// takes every item for a message, and the server refuses an empty one.
+// text which an edit is meant to replace. The item's `body` is empty.
 //
 // Histories hold only what the server has. A waiting change is laid over its message for painting.
 import { Problem } from "../data/api.js";

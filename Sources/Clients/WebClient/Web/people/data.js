@@ -26,7 +26,7 @@ export async function download(api, conversation) {
   toast(t("downloadBegins"));
 }
 
-// Nodes before 0.4.0 do not tell it.
+// Lists of accounts do not tell it.
 export function usageOf({ usage }) {
   if (!usage) return null;
   const used = sizeOf(Number(usage.usedBytes));
