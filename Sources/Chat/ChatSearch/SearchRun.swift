@@ -86,7 +86,7 @@ struct SearchRun {
             searcher.founders.shard(of: $0.conversation.slot) == shard
         }) {
             guard let shardView = searcher.views[shard] else { continue }
-            if !shardView.isWhole || shardView.isDated && !query.languages.isEmpty {
+            if !shardView.isWhole {
                 view.isIndexing = true
             }
             snapshots.append(try shardView.stage.snapshot())
@@ -298,8 +298,7 @@ struct SearchRun {
             var dropped = 0
             for hit in found.hits.dropFirst(passed).prefix(most) where view.hits.count < limit {
                 // Marking the forms of many words in long texts takes its time too.
-                if looked > 0, !query.languages.isEmpty, clock.monotonicNanoseconds() >= deadlineNs
-                {
+                if looked > 0, clock.monotonicNanoseconds() >= deadlineNs {
                     break
                 }
                 position = hit.position

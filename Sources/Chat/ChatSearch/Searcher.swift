@@ -61,7 +61,7 @@ package struct Searcher: Sendable {
         var view =
             try begun?.run()
             ?? gather(&question, behind: rank, queries).view(query.sort, behind: rank)
-        guard !query.languages.isEmpty, cursor == nil, view.hits.isEmpty, !view.isPartial else {
+        guard cursor == nil, view.hits.isEmpty, !view.isPartial else {
             return view
         }
         let suggestions =

@@ -151,7 +151,7 @@ public struct ChatSearchResults: Equatable, Sendable {
     public let atLeast: Int
     /// False: hits may be missing, since the search took too long or the index is being built.
     public let isComplete: Bool
-    /// A similar text that has hits, if a search with languages has none.
+    /// A similar text that has hits, if the search has none.
     public let suggestion: String?
 
     init(_ view: SearchView, hits: [ChatSearchHit]) {

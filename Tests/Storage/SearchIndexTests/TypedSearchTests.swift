@@ -93,12 +93,16 @@ struct TypedSearchTests {
             for _ in 0..<12 {
                 let wanted = maker.text(of: alphabet, length)
                 let expected = world.texts.indices.filter { world.texts[$0].contains(wanted) }
-                for query in [wanted, wanted + " ", "\"\(wanted)\""] {
-                    #expect(try world.found(query) == expected, "seed \(seed): \(query)")
+                #expect(try world.found("\"\(wanted)\"") == expected, "seed \(seed): \(wanted)")
+                // Without quotes, the other kana is found too.
+                for query in [wanted, wanted + " "] {
+                    #expect(
+                        try Set(world.found(query)).isSuperset(of: expected),
+                        "seed \(seed): \(query)")
                 }
                 if expected.count == world.texts.count { continue }
                 let others = world.texts.indices.filter { !expected.contains($0) }
-                #expect(try world.found("-\(wanted)") == others, "seed \(seed): -\(wanted)")
+                #expect(try world.found("-\"\(wanted)\"") == others, "seed \(seed): -\(wanted)")
             }
         }
     }

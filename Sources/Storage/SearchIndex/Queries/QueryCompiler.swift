@@ -19,22 +19,21 @@ package struct QueryCompiler {
     private let conversations: (String) -> [SearchID]
     private let offset: Int
     private let today: Int
-    /// Nil if words are matched exactly.
-    private let loose: LooseWords?
+    private let loose: LooseWords
     private var notUnderstood: [String] = []
     /// True when a message that holds the text may not be like the expression.
     private var hasConditions = false
 
     /// A compiler. `senders` and `conversations` give whom and what a name means, nothing when it
     /// is unknown; `offset` is how far the user's clock is ahead of UTC, in milliseconds, at most a
-    /// day; `now` is the time, in milliseconds since 1970. With `languages`, words outside quotes
-    /// also find their other forms and spellings.
+    /// day; `now` is the time, in milliseconds since 1970. Words outside quotes also find their
+    /// other spellings, and their other forms in the `languages`.
     package init(
         senders: @escaping (String) -> [SearchID],
         conversations: @escaping (String) -> [SearchID], offset: Int, now: UInt64,
         languages: [String] = []
     ) {
-        loose = languages.isEmpty ? nil : LooseWords(codes: languages)
+        loose = LooseWords(codes: languages)
         self.senders = senders
         self.conversations = conversations
         self.offset = min(max(offset, -86_400_000), 86_400_000)
@@ -64,8 +63,7 @@ package struct QueryCompiler {
     private mutating func part(_ node: QueryNode) -> SearchExpression? {
         switch node {
         case .word(let text, let isUnfinished):
-            return loose?.expression(text, isUnfinished: isUnfinished)
-                ?? Self.exact(text, isUnfinished: isUnfinished)
+            return loose.expression(text, isUnfinished: isUnfinished)
         case .phrase(let text, let isUnfinished):
             return Self.exact(text, isUnfinished: isUnfinished)
         case .condition(let condition): return part(condition)
@@ -113,7 +111,7 @@ package struct QueryCompiler {
             else { break }
             (groups, isOpen) = (groups + [text], isUnfinished)
         }
-        guard groups.count > 1, let whole = loose?.number(groups, isUnfinished: isOpen) else {
+        guard groups.count > 1, let whole = loose.number(groups, isUnfinished: isOpen) else {
             return nil
         }
         defer { nodes.removeFirst(groups.count) }

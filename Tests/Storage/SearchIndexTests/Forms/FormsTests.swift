@@ -89,7 +89,7 @@ struct FormsTests {
     }
 
     @Test(
-        "A query finds and marks another form or spelling, and only with languages",
+        "A query finds and marks another form or spelling, but not in quotes",
         arguments: [
             ("en", "invoice overdue", "The [invoices] are [overdue]"),
             ("en", "invoices ", "one [invoice]"), ("en", "invoi* late", "[late] [invoices]"),
@@ -114,7 +114,7 @@ struct FormsTests {
         let text = marked.filter { !"[]".contains($0) }
         let index = try Index([text, "something else"])
         #expect(try index.found(query, [language]) == [text])
-        #expect(try index.found(query, []).isEmpty)
+        #expect(try index.found("\"\(query.filter { $0 != "*" })\"", [language]).isEmpty)
         let (snippet, marks) = Highlighter(Self.compile(query, [language])).snippet(of: text)
         var units = Array(snippet.utf16)
         for mark in marks.reversed() {
@@ -216,12 +216,12 @@ struct FormsTests {
         }
     }
 
-    @Test("Variant terms change no hit and no score of a search without languages")
+    @Test("Variant terms change no hit and no score of a search in quotes")
     func exactStays() throws {
         var random = SplitMix64(seed: 4)
         let texts = Self.texts(&random)
         let (new, old) = (try Index(texts), try Index(texts, hasVariants: false))
-        for word in Self.words + ["h", "wi", "1"] {
+        for word in (Self.words + ["h", "wi", "1"]).map({ "\"\($0)\"" }) {
             #expect(try new.hits(word, [], .relevance) == old.hits(word, [], .relevance), "\(word)")
         }
     }
