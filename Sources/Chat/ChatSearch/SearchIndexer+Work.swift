@@ -105,9 +105,7 @@ extension SearchIndexer {
         nameChildren(of: shard)
         do throws(SearchError) {
             try shard.open()
-            if shard.isRenewing {
-                notice("search index of \(name(of: shard)): other spellings of words are added")
-            } else if shard.isScanning {
+            if shard.isScanning {
                 notice(
                     "search index of \(name(of: shard)): it is made anew from the messages, "
                         + "because \(shard.rebuildReason)")
@@ -248,7 +246,7 @@ extension SearchIndexer {
             report.openedBytes += contents.openedBytes
             report.deadDocuments += contents.deadDocuments
             report.tailEvents += shard.tailEvents
-            if !shard.isWhole || shard.isRenewing {
+            if !shard.isWhole {
                 report.indexing.append(
                     .init(
                         shard: shard.shard, slotsDone: shard.scannedSlots,

@@ -16,9 +16,6 @@ import SearchIndex
 /// The store's cursor is the ``IndexedPosition`` up to which it holds what entries touched; while
 /// rows are scanned it is empty. The tree applies everything above its last durable cut again after
 /// a start, and so touches it again: a store whose cursor is not below that cut lacks nothing.
-///
-/// A whole store that an earlier tokenizer made is *renewed*: a scan puts each message again, which
-/// replaces its document, so searches miss nothing meanwhile.
 // Confined to the indexer's lane.
 final class SearchShard {
     enum Phase {
@@ -27,8 +24,6 @@ final class SearchShard {
         case closed
         /// Rows are read from this key on.
         case scanning(from: [UInt8]?)
-        /// The same over a store that is whole.
-        case renewing(from: [UInt8]?)
         case whole
     }
 
@@ -96,15 +91,11 @@ final class SearchShard {
 
     /// Slots of the shard.
     var slotCount: Int { Int(slots.upperBound.rawValue - slots.lowerBound.rawValue) + 1 }
-    var isWhole: Bool { if case .whole = phase { true } else { isRenewing } }
-    var isRenewing: Bool { if case .renewing = phase { true } else { false } }
+    var isWhole: Bool { if case .whole = phase { true } else { false } }
     var isScanning: Bool { scanKey != nil }
     /// Where the scan goes on, if there is one.
     var scanKey: [UInt8]?? {
-        switch phase {
-        case .scanning(let key), .renewing(let key): .some(key)
-        case .closed, .whole: nil
-        }
+        if case .scanning(let key) = phase { .some(key) } else { nil }
     }
     var isClosed: Bool { if case .closed = phase { true } else { false } }
     var tailEvents: Int { tail.eventCount }
@@ -122,7 +113,7 @@ final class SearchShard {
     /// What can be searched now. Cheap: what it costs is paid by who searches.
     var current: SearchShardView {
         SearchShardView(
-            stage: currentStage, isWhole: isComplete, isDated: store?.isDated ?? false, life: life)
+            stage: currentStage, isWhole: isComplete, life: life)
     }
 
     /// Those who look often pay for what is new alone: many events become a stage that stays.
@@ -168,10 +159,9 @@ final class SearchShard {
                     let committed,
                     Self.isEnough(cursor, committed)
                 {
-                    let isDated = opened.isDated
                     store = consume opened
                     scannedSlots = 0
-                    return become(isDated ? .renewing(from: nil) : .whole)
+                    return become(.whole)
                 }
                 rebuildReason =
                     opened.cursor.isEmpty
@@ -224,7 +214,7 @@ final class SearchShard {
             store = nil
             forgetStages()
         }
-        if isScanning && !isRenewing || mustRebuild {
+        if isScanning || mustRebuild {
             self.mustRebuild = true
             rebuildReason = "it could not be gone on with"
             isComplete = false
@@ -297,11 +287,10 @@ final class SearchShard {
     func scanned(upTo key: [UInt8]?) {
         guard let key else {
             scannedSlots = slotCount
-            store?.noteRenewed()
             become(.whole)
             return
         }
-        phase = isRenewing ? .renewing(from: key) : .scanning(from: key)
+        phase = .scanning(from: key)
         if key.count >= 2 {
             let slot = Int(key[0]) << 8 | Int(key[1])
             scannedSlots = max(0, slot - Int(slots.lowerBound.rawValue))

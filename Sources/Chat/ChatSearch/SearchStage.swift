@@ -43,8 +43,6 @@ package struct SearchShardView: Sendable {
     let stage: SearchStage
     /// False while documents may be missing.
     var isWhole: Bool
-    /// True while documents may lack their variant terms.
-    var isDated: Bool = false
     var life = IndexLife()
 }
 

@@ -303,7 +303,7 @@ public final class ChatClient: Sendable {
             limit: limit)
     }
 
-    /// The same, and also finds other forms and spellings of the words in some languages, such as
+    /// The same, and also finds other forms of the words in some languages, such as
     /// `["de", "en"]`.
     public func search(
         _ text: String, languages: [String], in conversation: String? = nil,

@@ -149,12 +149,6 @@ package struct TokenVersion: Equatable, Sendable {
             unicode: unicode / 10_000 << 16 | unicode / 100 % 100 << 8 | unicode % 100)
     }()
 
-    /// Whether a search under these rules can use an index that was made under others. Version 5
-    /// only adds the variant terms to version 4.
-    func reads(_ other: TokenVersion) -> Bool {
-        self == other || unicode == other.unicode && tokenizer == 5 && other.tokenizer == 4
-    }
-
     /// Rules and tables.
     package init(tokenizer: UInt32, unicode: UInt32) {
         self.tokenizer = tokenizer

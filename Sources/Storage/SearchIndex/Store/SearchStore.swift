@@ -29,8 +29,6 @@ package struct SearchStore: ~Copyable {
     /// The number of the next file. An index that takes this one's place begins with it, so that
     /// who still searches this one does not take the other's files for its own.
     package private(set) var nextFileID: UInt64
-    /// No living document was made under older rules than these. The manifest stores them.
-    private var oldestTokens: TokenVersion
     private var failure: SearchError?
     /// File ids of the inputs of the merge under way.
     private var merging: Set<UInt64> = []
@@ -47,20 +45,12 @@ package struct SearchStore: ~Copyable {
         SearchSnapshot(entries: live.map { .init(handle: $0.handle, dead: $0.dead) })
     }
 
-    /// Whether documents may lack terms that today's rules give them. They can still be searched.
-    package var isDated: Bool { oldestTokens != place.tokens }
-
-    /// Says that the next commit puts the last dated document anew.
-    package mutating func noteRenewed() { oldestTokens = place.tokens }
-
     private var files: any FileSystem { place.files }
     private var directory: String { place.directory }
 
     private init(
-        place: SegmentHandle.Place, manifest: SearchManifest, tokens: TokenVersion,
-        nextFileID: UInt64
+        place: SegmentHandle.Place, manifest: SearchManifest, nextFileID: UInt64
     ) {
-        oldestTokens = tokens
         self.place = place
         self.manifest = manifest
         self.nextFileID = max(manifest.nextFileID, nextFileID)
@@ -80,9 +70,9 @@ package struct SearchStore: ~Copyable {
         try SearchError.atDisk { () throws(DiskError) in try files.makeDirectory(directory) }
         let place = SegmentHandle.Place(files: files, directory: directory, tokens: tokens)
         let stored = try storedManifest(files, directory) ?? (SearchManifest(), tokens)
-        guard tokens.reads(stored.tokens) else { throw .outdated(found: stored.tokens) }
+        guard stored.tokens == tokens else { throw .outdated(found: stored.tokens) }
         var store = SearchStore(
-            place: place, manifest: stored.manifest, tokens: stored.tokens, nextFileID: nextFileID)
+            place: place, manifest: stored.manifest, nextFileID: nextFileID)
         for entry in store.manifest.entries {
             let dead = try readDead(entry, files, directory)
             store.live.append(
@@ -309,7 +299,7 @@ extension SearchStore {
         try syncDirectory()
         try writeNew(
             SearchManifestFormat.newName,
-            SearchManifestFormat.encode(manifest, tokens: oldestTokens))
+            SearchManifestFormat.encode(manifest, tokens: place.tokens))
         let (files, directory) = (files, directory)
         try SearchError.atDisk { () throws(DiskError) in
             try files.renameDurably(

@@ -60,9 +60,7 @@ final class SegmentHandle: Sendable {
         guard let place else { preconditionFailure("a segment is open or lies somewhere") }
         let path = place.path(SegmentFormat.name(summary.fileID))
         let reader = try SearchStore.openSegment(place.files, summary.fileID, path)
-        guard reader.summary == summary,
-            place.tokens.reads(reader.tokens) || reader.tokens.reads(place.tokens)
-        else {
+        guard reader.summary == summary else {
             throw .corrupt(
                 file: path, offset: 0, expected: "what the manifest says", found: "another segment")
         }
