@@ -145,7 +145,8 @@ folder(
     library("Bytes", ["CLZ4", "CXXHash"]),
     library("Platform", ["CLinux", "Bytes"]),
     library("Secrets", ["CCrypto"]),
-    library("Archive", ["CZlib", "Bytes", "Platform"]),
+    library("Encodings"),
+    library("Archive", ["CZlib", "Bytes", "Platform", "Encodings"]),
     library("Outbound", ["Bytes", asyncHTTPClient, nioCore, nioHTTP1, nioPosix, nioSSL]))
 
 folder(
@@ -194,8 +195,8 @@ folder(
             "Bytes", "Platform", "Secrets", "LSMTree", "BlobStore", "Replication", "ShardStore",
             "ChatModel", "ChatEngine",
         ]),
-    library("ChatText", ["Bytes"]),
-    library("ChatImport", ["Bytes", "Platform", "Archive", "ChatText"]),
+    library("ChatText", ["Bytes", "Encodings"]),
+    library("ChatImport", ["Bytes", "Platform", "Encodings", "Archive", "ChatText"]),
     library("MediaPrivacy"),
     library("Backup", ["Bytes", "Platform", "Secrets", "LSMTree", "ChatModel", "ChatEngine"]),
     library("FanOut", ["ChatModel"]),
@@ -205,7 +206,7 @@ folder(
     "Sources/FrontEnd",
     library("WebSocketCodec", [nioCore]),
     library(
-        "WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"],
+        "WireProtocol", ["Bytes", "Encodings", "ChatModel", protobuf], exclude: ["magpie.proto"],
         // The scanners of frames hold a `Span`.
         settings: optimized + [.enableExperimentalFeature("Lifetimes")]),
     library("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session", "WireProtocol"]),
@@ -213,13 +214,15 @@ folder(
     library(
         "SlackAPI",
         [
-            "Bytes", "Platform", "Secrets", "Outbound", "ChatModel", "ChatText", "Session",
+            "Bytes", "Platform", "Secrets", "Encodings", "Outbound", "ChatModel", "ChatText",
+            "Session",
             "WebSocketCodec", logging, nioCore, nioHTTP1,
         ], settings: unoptimizedInTests),
     library(
         "Gateway",
         [
-            "Bytes", "Platform", "ChatModel", "ChatText", "FanOut", "Session", "WebSocketCodec",
+            "Bytes", "Platform", "Encodings", "ChatModel", "ChatText", "FanOut", "Session",
+            "WebSocketCodec",
             "WireProtocol", "RelayLink", "SlackAPI", httpTypes, hummingbird, hummingbirdCore,
             lifecycle, logging, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioPosix,
             nioSSL,
@@ -247,7 +250,8 @@ folder(
     library(
         "MagpieClient",
         [
-            "Bytes", "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", nioCore, nioHTTP1,
+            "Bytes", "Platform", "Encodings", "ChatModel", "WebSocketCodec", "WireProtocol",
+            nioCore, nioHTTP1,
             nioPosix, nioSSL,
         ]),
     library("EncryptionCore", ["Bytes", "Platform", "Secrets", "ChatModel"]),
@@ -295,7 +299,8 @@ folder(
     library(
         "MagpieServer",
         [
-            "CZlib", "Bytes", "Platform", "Secrets", "Outbound", "RecordLog", "LSMTree", "PeerLink",
+            "CZlib", "Bytes", "Platform", "Secrets", "Encodings", "Outbound", "RecordLog",
+            "LSMTree", "PeerLink",
             "ShardStore", "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "RelayLink",
             "RelayCache", "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient",
             "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode",
@@ -304,7 +309,8 @@ folder(
     tool(
         "magpie",
         [
-            "Bytes", "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport",
+            "Bytes", "Platform", "Secrets", "Encodings", "Outbound", "ChatModel", "ChatMedia",
+            "ChatImport",
             "Backup", "WireProtocol", "Gateway", "Relay", "NodeCore", "NodeDirectory",
             "ClusterControl", "MagpieServer", argumentParser, asyncHTTPClient, logging, nioCore,
             nioHTTP1, nioSSL,

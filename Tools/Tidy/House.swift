@@ -18,10 +18,11 @@ enum House {
     /// All other imports, by target.
     static let imports: [String: Set<String>] = [
         // Base
-        "Bytes": ["CLZ4", "CXXHash"],
+        "Bytes": ["CLZ4", "CXXHash", "FoundationEssentials"],
         "Platform": ["CLinux", "Glibc"],
-        "Secrets": ["CCrypto"],
-        "Archive": ["Platform", "CZlib"],
+        "Secrets": ["CCrypto", "FoundationEssentials"],
+        "Encodings": ["Foundation"],
+        "Archive": ["Encodings", "Platform", "CZlib"],
         "Outbound": [
             "AsyncHTTPClient", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1", "NIOPosix",
             "NIOSSL",
@@ -60,23 +61,26 @@ enum House {
             "Platform", "Secrets", "LSMTree", "BlobStore", "Replication", "ShardStore", "ChatModel",
             "ChatEngine",
         ],
-        "ChatText": [],
-        "ChatImport": ["Platform", "Archive", "ChatText", "Foundation"],
+        "ChatText": ["Encodings"],
+        "ChatImport": ["Encodings", "Platform", "Archive", "ChatText", "Foundation"],
         "MediaPrivacy": [],
         "Backup": ["Platform", "Secrets", "LSMTree", "ChatModel", "ChatEngine"],
         "FanOut": ["ChatModel"],
         "Session": ["ChatModel", "FanOut"],
         // FrontEnd
-        "WebSocketCodec": ["NIOCore"],
-        "WireProtocol": ["ChatModel", "Foundation", "FoundationEssentials", "SwiftProtobuf"],
+        "WebSocketCodec": ["FoundationEssentials", "NIOCore"],
+        "WireProtocol": [
+            "Encodings", "ChatModel", "Foundation", "FoundationEssentials", "SwiftProtobuf",
+        ],
         "RelayLink": ["ChatModel", "FanOut", "Session", "WireProtocol"],
         "RelayCache": ["Platform", "ChatModel"],
         "SlackAPI": [
-            "Platform", "Secrets", "Outbound", "ChatModel", "ChatText", "Session", "WebSocketCodec",
+            "Encodings", "Platform", "Secrets", "Outbound", "ChatModel", "ChatText", "Session",
+            "WebSocketCodec",
             "FoundationEssentials", "Logging", "NIOCore", "NIOHTTP1",
         ],
         "Gateway": [
-            "Platform", "ChatModel", "ChatText", "FanOut", "Session", "WebSocketCodec",
+            "Encodings", "Platform", "ChatModel", "ChatText", "FanOut", "Session", "WebSocketCodec",
             "WireProtocol", "RelayLink", "SlackAPI", "FoundationEssentials", "HTTPTypes",
             "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOHTTPTypes",
             "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
@@ -97,7 +101,8 @@ enum House {
         // Clients
         "WebClient": ["FoundationEssentials"],
         "MagpieClient": [
-            "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "NIOCore", "NIOHTTP1",
+            "Encodings", "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "NIOCore",
+            "NIOHTTP1",
             "NIOPosix", "NIOSSL",
         ],
         "EncryptionCore": ["Platform", "Secrets", "ChatModel", "FoundationEssentials"],
@@ -129,7 +134,8 @@ enum House {
             "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
         ],
         "MagpieServer": [
-            "Platform", "Secrets", "Outbound", "RecordLog", "LSMTree", "PeerLink", "ShardStore",
+            "Encodings", "Platform", "Secrets", "Outbound", "RecordLog", "LSMTree", "PeerLink",
+            "ShardStore",
             "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "RelayLink", "RelayCache",
             "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient", "NodeCore",
             "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode", "AsyncHTTPClient",
@@ -137,7 +143,8 @@ enum House {
             "UnixSignals", "Yams",
         ],
         "magpie": [
-            "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport", "Backup",
+            "Encodings", "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport",
+            "Backup",
             "WireProtocol", "Gateway", "Relay", "NodeCore", "NodeDirectory", "ClusterControl",
             "MagpieServer", "ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore",
             "NIOHTTP1", "NIOSSL",

@@ -1,5 +1,6 @@
 import ChatModel
 import ChatText
+import Encodings
 import NIOCore
 import Platform
 import Session
@@ -117,7 +118,9 @@ struct Composer: Sendable {
 extension JSON {
     /// A bot's answer to a command, which is a message in JSON or plain text.
     init(answer bytes: [UInt8]) {
-        let text = String(decoding: bytes, as: UTF8.self).trimmed
-        self = text.hasPrefix("{") ? JSON(bytes) : JSON(object: ["text": JSON(text: text)])
+        let text =
+            (try? Charset(named: nil).decode(bytes))?.trimmed ?? "(The bot's answer is not UTF-8.)"
+        self =
+            text.hasPrefix("{") ? JSON(Array(text.utf8)) : JSON(object: ["text": JSON(text: text)])
     }
 }

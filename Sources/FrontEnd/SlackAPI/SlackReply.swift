@@ -17,9 +17,13 @@ package struct SlackReply: Sendable {
     /// Senders compare the body with these two bytes.
     static let ok = SlackReply(200, "ok")
 
-    /// A word in plain text.
-    init(_ status: Int, _ word: String, retryAfterMs: Milliseconds? = nil) {
-        self.init(status, "text/plain", Array(word.utf8), word, retryAfterMs)
+    /// A word in plain text, and perhaps a reason that the word alone would hide.
+    init(
+        _ status: Int, _ word: String, because reason: String? = nil,
+        retryAfterMs: Milliseconds? = nil
+    ) {
+        let text = reason.map { "\(word): \($0)" } ?? word
+        self.init(status, "text/plain", Array(text.utf8), word, retryAfterMs)
     }
 
     /// The same for a message in Slack's JSON. Only the head has room for a warning.

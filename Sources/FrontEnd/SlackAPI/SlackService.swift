@@ -58,6 +58,7 @@ package final class SlackService: Sendable {
             switch read {
             case .ignored: return .ok
             case .invalid: return SlackReply(400, "invalid_payload")
+            case .unreadable(let reason): return SlackReply(400, "invalid_payload", because: reason)
             case .noText: return SlackReply(400, "no_text")
             case .message(let message):
                 let content = try await composer.content(of: message, by: webhook)

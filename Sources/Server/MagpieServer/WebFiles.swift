@@ -1,4 +1,5 @@
 import Bytes
+import Encodings
 import Foundation
 import Gateway
 import NIOCore

@@ -1,4 +1,5 @@
 import Bytes
+import Encodings
 import Testing
 
 @Suite struct PercentEncodingTests {

@@ -78,8 +78,11 @@ import Testing
     @Test(
         "forms, colour codes and plain text are read as they are meant",
         arguments: [
-            ("text=disk+is+full", "disk is full"), ("text=1+1 & more&username=a", "1+1 & more"),
-            ("channel=%23a&link_names=1&text=%40here+Z%E4hler", "@everybody Zähler"),
+            ("text=disk+is+full", "disk is full"), ("text=C++ is 95% full", "C++ is 95% full"),
+            ("text=a & more", "<its form has a stray &; write it as %26>"),
+            ("text=C++ failed&username=ci", "C++ failed"), ("payload=hello", "payload=hello"),
+            (#"payload={"text":"a?b=1&c=2"}"#, "<its form has a stray &; write it as %26>"),
+            ("channel=%23a&link_names=1&text=%40here+Z%C3%A4hler", "@everybody Zähler"),
             ("level=warn msg=a&text=b", "level=warn msg=a&text=b"),
             ("\u{1B}[1;31mFAIL\u{1B}(B\u{1B}[m [0m", "FAIL [0m"),
             (#"{"text": "\u001b[31mFAIL\u001b[0m\u001b"}"#, "FAIL"),
@@ -90,7 +93,7 @@ import Testing
         ])
     func bodies(body: String, wanted: String) { #expect(posted(body) == wanted) }
 
-    @Test("a body in Latin-1 is read, and one in an unknown encoding is refused")
+    @Test("a body is read in the charset that it names or as UTF-8, and nothing is guessed")
     func encodings() {
         func text(_ word: [UInt8], charset: String?) -> String? {
             let body = WebhookBody(
@@ -100,9 +103,15 @@ import Testing
             return if case .message(let message) = body { message.shown } else { nil }
         }
         let latin: [UInt8] = [0x5A, 0xE4, 0x68, 0x80]
-        #expect(text(latin, charset: "ISO-8859-1") == "Zäh€" && text(latin, charset: nil) == "Zäh€")
-        #expect(text(Array("Zäh".utf8), charset: "iso-8859-1") == "Zäh")
-        #expect(text(Array("ä".utf8) + [0xC3], charset: nil) == "ä\u{FFFD}")
+        #expect(text(latin, charset: "ISO-8859-1") == "Zäh€" && text(latin, charset: nil) == nil)
+        #expect(text([0xCF, 0xF0, 0xE8], charset: "windows-1251") == "При")
+        #expect(text(Array("Zäh".utf8), charset: "UTF8") == "Zäh")
+        #expect(text(Array("Zäh".utf8), charset: "iso-8859-1") == nil)
+        #expect(
+            text(Array("hi".utf8), charset: "koi8-r") == "hi"
+                && text(latin, charset: "cp1252") == "Zäh€")
+        // In Latin-1, "ß«" happens to be valid UTF-8.
+        #expect(text([0x47, 0x72, 0xFC, 0xDF, 0xAB], charset: nil) == nil)
         #expect(text(latin, charset: "koi8-r") == nil)
     }
 }

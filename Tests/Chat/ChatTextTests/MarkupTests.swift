@@ -110,12 +110,13 @@ import Testing
     func bodies() {
         let cases = [
             ("\u{FEFF} \r\n{\"text\": \"a\", \"blocks\": [{}]}", "a"), ("{\"text\": 1.50}", "1.50"),
-            ("x=1&payload=+%7B%22text%22:%22100%+%2B%22%7D&y", "100% +"),
-            ("payload={\"text\": \"a & b\"}", "a & b"), ("[done] a=b&c", "[done] a=b&c"),
+            ("x=1&payload=+%7B%22text%22:%22100%+%2B%22%7D&y=", "100% +"),
+            ("payload={\"text\": \"a %26 b\"}", "a & b"), ("[done] a=b&c", "[done] a=b&c"),
             ("{\"text\": \"# <@U1>\", \"mrkdwn\": false}", "# <@U1>"), ("{\"text\": ", "<invalid>"),
-            ("payload=%7B", "<invalid>"), ("a\0b", "<invalid>"), ("", "<no text>"),
+            ("payload=%7B", "<invalid>"), ("", "<no text>"),
             ("{\"text\": \" \\u200b\"}", "<no text>"), ("{\"text\": true}", "<no text>"),
         ]
+        #expect(posted("a\0b").hasPrefix("<it is not valid UTF-8"))
         for (body, wanted) in cases { #expect(posted(body) == wanted, "\(body)") }
     }
 

@@ -8,6 +8,7 @@ func posted(
     case .message(let message): message.text(names: names, bytesMax: 16_384)
     case .ignored: "<ignored>"
     case .invalid: "<invalid>"
+    case .unreadable(let reason): "<\(reason)>"
     case .noText: "<no text>"
     }
 }

@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import Testing
 import WireProtocol
 
@@ -148,7 +149,7 @@ struct SearchRoutesTests {
 
     @Test("a form's query can always be read")
     func forms() {
-        let form = FormQuery("a=1&b=x+y%2Bz&a=2&&c&=d&e==%&f=%zz%4&g=%C3%A9%C3")
+        let form = Form(query: "a=1&b=x+y%2Bz&a=2&&c&=d&e==%&f=%zz%4&g=%C3%A9%C3")
         #expect(form["a"] == "1")
         #expect(form.all("a") == ["1", "2"])
         #expect(form["b"] == "x y+z")
@@ -158,6 +159,6 @@ struct SearchRoutesTests {
         #expect(form["f"] == "%zz%4")
         #expect(form["g"] == "é\u{FFFD}")
         #expect(form["h"] == nil)
-        #expect(FormQuery(nil).all("a").isEmpty)
+        #expect(Form(query: nil).all("a").isEmpty)
     }
 }

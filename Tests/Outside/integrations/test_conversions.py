@@ -54,6 +54,8 @@ def test_two_mentions_without_a_space_are_two_names(hooked: Hooked) -> None:
     ("body", "content_type", "text"),
     [
         ('{"text":"Zähler"}'.encode("latin-1"), "application/json; charset=iso-8859-1", "Zähler"),
+        (b"text=Z%E4hler", "application/x-www-form-urlencoded; charset=ISO-8859-1", "Zähler"),
+        ('\ufeff{"text":"Zähler"}'.encode(), "application/json", "Zähler"),
         (b"text=disk+is+full", "application/x-www-form-urlencoded", "disk is full"),
         (b"\x1b[31mFAIL\x1b[0m", "text/plain", "FAIL"),
         (b'{"text":"rm *tmp*","mrkdwn":false}', "application/json", r"rm \*tmp\*"),
@@ -65,7 +67,14 @@ def test_no_body_is_garbled(hooked: Hooked, body: bytes, content_type: str, text
 
 def test_a_body_in_an_unknown_encoding_is_refused(hooked: Hooked) -> None:
     kind = {"Content-Type": "text/plain; charset=koi8-r"}
-    assert post(hooked.url, "диск".encode("koi8-r"), kind) == (400, "invalid_payload")
+    refusal = "invalid_payload: its charset is not known; send UTF-8"
+    assert post(hooked.url, "диск".encode("koi8-r"), kind) == (400, refusal)
+
+
+def test_no_encoding_is_guessed(hooked: Hooked) -> None:
+    body = '{"text":"Grüße, »Spaß« für Müller"}'.encode("latin-1")
+    status, reason = post(hooked.url, body, {"Content-Type": "application/json"})
+    assert status == 400 and "not valid UTF-8" in reason
 
 
 LABELED = {

@@ -1,22 +1,18 @@
 /// Reads JSON into the nodes of a `JSONDocument`, in one pass and without recursion.
 ///
-/// It forgives what real senders get wrong: a byte order mark, a comma before a closing bracket,
-/// line breaks in a string, Telegram's `\x0B`, and half a surrogate pair or half a character of
-/// UTF-8 at the end of a text that was cut. Strings lose their control characters, and the
-/// colour codes of terminals.
+/// It forgives what real senders get wrong: a comma before a closing bracket, line breaks in a
+/// string, Telegram's `\x0B`, and half a surrogate pair at the end of a text that was cut. Strings
+/// lose their control characters, and the colour codes of terminals.
 struct JSONParser {
     private(set) var nodes: [JSONDocument.Node] = []
     private(set) var texts: [UInt8] = []
 
     private let bytes: [UInt8]
-    private var at: Int
+    private var at: Int = 0
     /// The arrays and objects around the current place.
     private var open: [Int] = []
 
-    init(_ bytes: [UInt8]) {
-        self.bytes = bytes
-        at = bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0
-    }
+    init(_ bytes: [UInt8]) { self.bytes = bytes }
 
     /// False if the bytes are not one whole value.
     mutating func readDocument() -> Bool {

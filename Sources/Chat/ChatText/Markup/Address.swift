@@ -1,4 +1,5 @@
 import Bytes
+import Encodings
 
 /// The addresses that a link may have: `http`, `https` and `mailto`.
 enum Address {

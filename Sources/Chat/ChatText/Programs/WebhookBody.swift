@@ -1,3 +1,5 @@
+package import Encodings
+
 /// What a request to an incoming webhook holds. Senders mislabel their bodies, so only the bytes
 /// tell whether they are JSON, a form whose field `payload` holds JSON, a form with the field
 /// `text`, or plain text.
@@ -6,8 +8,10 @@ package enum WebhookBody: Sendable {
     case message(ProgramMessage)
     /// An event of GitHub or Sentry that is not worth a message.
     case ignored
-    /// Broken JSON, or no text in an encoding that is read.
+    /// Broken JSON.
     case invalid
+    /// It could only be guessed at, for this reason.
+    case unreadable(String)
     /// There is nothing to show.
     case noText
 
@@ -16,8 +20,13 @@ package enum WebhookBody: Sendable {
     package init(
         _ bytes: [UInt8], type: String? = nil, gitHubEvent: String?, sentryResource: String?
     ) {
-        let charset = type.flatMap { Multipart.parameter("charset", in: $0) }
-        let json = Self.json(in: Self.content(of: bytes[...]), charset: charset)
+        let json: JSON
+        do {
+            json = try Self.json(in: bytes, Charset(contentType: type))
+        } catch {
+            self = .unreadable(error.reason)
+            return
+        }
         guard json.isObject else {
             self = .invalid
             return
@@ -40,88 +49,43 @@ package enum WebhookBody: Sendable {
         self = markup.map { Self(ProgramMessage(markup: $0)) } ?? .ignored
     }
 
-    /// Without a byte order mark and leading white space.
-    private static func content(of bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-        bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
-            .drop { $0 == 0x20 || (0x09...0x0D).contains($0) }
+    /// An object, unless its JSON is broken.
+    private static func json(in bytes: [UInt8], _ charset: Charset) throws(Charset.Mismatch) -> JSON
+    {
+        let text = try charset.decode(bytes).trimmed
+        if text.utf8.first == UInt8(ascii: "{") { return JSON(Array(text.utf8)) }
+        let plain = JSON(object: ["text": JSON(text: text)])
+        guard isForm(text) else { return plain }
+        let form = try Form(bytes, in: charset, typed: ["text", "username"])
+        if let payload = form["payload"]?.trimmed, payload.hasPrefix("{") {
+            let json = JSON(Array(payload.utf8))
+            guard json.exists || form.fields.count == 1 else { throw Charset.Mismatch.ampersand }
+            return json
+        }
+        return form.fields.contains { ["text", "blocks", "attachments"].contains($0.name) }
+            ? JSON(form) : plain
     }
 
-    /// An object, unless the body cannot be read.
-    private static func json(in body: ArraySlice<UInt8>, charset: String?) -> JSON {
-        func parsed(_ bytes: ArraySlice<UInt8>) -> JSON {
-            JSON(BodyEncoding.utf8(Array(bytes), charset: charset) ?? [])
+    /// A line of a log may have `level=warn msg=a&text=b`, so no space may come before the field.
+    private static func isForm(_ text: String) -> Bool {
+        let start = Array("&".utf8) + text.utf8.prefix { $0 > 0x20 }
+        return ["&payload=", "&text=", "&blocks=", "&attachments="].contains {
+            start.contains($0.utf8)
         }
-        if body.first == UInt8(ascii: "{") { return parsed(body) }
-        if let rest = payload(in: body) {
-            let field = content(of: decode(rest.prefix { $0 != UInt8(ascii: "&") })[...])
-            if field.first == UInt8(ascii: "{") {
-                let json = parsed(field)
-                // `curl -d 'payload={…}'` encodes nothing, not even an ampersand.
-                return json.exists ? json : parsed(rest)
-            }
-        }
-        var members: [String: JSON] = [:]
-        for (name, value) in form(body) ?? ["text": Array(body)] {
-            guard !value.contains(0), let text = BodyEncoding.utf8(value, charset: charset) else {
-                return JSON([])
-            }
-            members[name] = JSON(text: String(decoding: text, as: UTF8.self))
-        }
-        return JSON(object: members)
     }
+}
 
-    /// All that follows the name of the field `payload`.
-    private static func payload(in body: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
-        let name = Array("payload=".utf8)
-        let start = body.indices.first {
-            body[$0] == name[0] && ($0 == body.startIndex || body[$0 - 1] == UInt8(ascii: "&"))
-                && body[$0...].starts(with: name)
-        }
-        return start.map { body[($0 + name.count)...] }
+extension JSON {
+    /// An object with a form's fields. Of two with one name, the first counts.
+    package init(_ form: Form) {
+        let members = form.fields.map { ($0.name, JSON(text: $0.value)) }
+        self.init(object: Dictionary(members) { first, _ in first })
     }
+}
 
-    /// Nil unless the body is a form with a message. `curl -d 'text=a & b'` encodes nothing, so a
-    /// field needs a name, and one with spaces is taken as it is.
-    private static func form(_ body: ArraySlice<UInt8>) -> [String: [UInt8]]? {
-        var fields: [(name: String, value: Range<Int>)] = []
-        for part in body.split(separator: UInt8(ascii: "&"), omittingEmptySubsequences: false) {
-            let name = part.prefix { Unicode.Scalar($0).isASCIIWord }
-            if !name.isEmpty, part.dropFirst(name.count).first == UInt8(ascii: "=") {
-                fields.append(
-                    (String(decoding: name, as: UTF8.self), (name.endIndex + 1)..<part.endIndex))
-            } else if let last = fields.popLast() {
-                fields.append((last.name, last.value.lowerBound..<part.endIndex))
-            } else {
-                return nil
-            }
-        }
-        // A line of a log may have `level=warn msg=a&text=b`.
-        guard
-            let text = fields.firstIndex(where: {
-                ["text", "blocks", "attachments"].contains($0.name)
-            }),
-            !fields[..<text].contains(where: { body[$0.value].contains(0x20) })
-        else { return nil }
-        let values = fields.map { name, range in
-            (name, body[range].contains(0x20) ? Array(body[range]) : decode(body[range]))
-        }
-        return Dictionary(values) { first, _ in first }
-    }
-
-    /// A percent sign without two digits stays.
-    private static func decode(_ field: ArraySlice<UInt8>) -> [UInt8] {
-        var (result, at) = ([UInt8](), field.startIndex)
-        while at < field.endIndex {
-            if field[at] == UInt8(ascii: "%"), at + 2 < field.endIndex,
-                let high = field[at + 1].hexValue, let low = field[at + 2].hexValue
-            {
-                result.append(high << 4 | low)
-                at += 3
-            } else {
-                result.append(field[at] == UInt8(ascii: "+") ? UInt8(ascii: " ") : field[at])
-                at += 1
-            }
-        }
-        return result
+extension Charset {
+    /// The one that the header field `Content-Type` names.
+    package init(contentType: String?) {
+        self.init(named: contentType.flatMap { Multipart.parameter("charset", in: $0) })
     }
 }

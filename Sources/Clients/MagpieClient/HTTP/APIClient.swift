@@ -1,5 +1,6 @@
 internal import Bytes
 package import ChatModel
+import Encodings
 package import WireProtocol
 
 /// The calls of `/v1/…` that a client makes. All throw ``ServiceError``: what the server answered,

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import Encodings
 import WireProtocol
 
 /// A request in HTTP. The routes below `/admin` read it back.

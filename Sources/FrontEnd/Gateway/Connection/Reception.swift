@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import Hummingbird
 import Logging
 import NIOCore
@@ -107,7 +108,7 @@ final class Reception: Sendable {
         if case .relay(let forwarder) = house.back {
             return try forwarder.tunnel(to: target, for: caller.network, on: channel)
         }
-        let query = FormQuery(String(target.drop { $0 != "?" }.dropFirst()))
+        let query = Form(query: String(target.drop { $0 != "?" }.dropFirst()))
         guard
             let handler = configuration.slack()?.makeSocket(
                 ticket: query["ticket"] ?? "", on: channel)

@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import NIOCore
 import NIOHTTP1
 import Session
@@ -13,7 +14,7 @@ struct DownloadRequest: Sendable {
     private let ifRange: String?
     private let ifNoneMatch: String?
 
-    init(_ query: FormQuery, _ fields: HTTPHeaders) {
+    init(_ query: Form, _ fields: HTTPHeaders) {
         // Browsers ignore a link's `download` attribute if the link leads to another origin.
         self.init(isSaved: query["download"] == "1", isCached: query["cache"] != "0", fields)
     }
@@ -30,14 +31,14 @@ struct DownloadRequest: Sendable {
     var isUnconditional: Bool { range == nil && ifNoneMatch == nil }
 
     /// The right that a URL claims; nil if it has no signature.
-    static func signedAccess(to blob: BlobID, _ query: FormQuery) throws -> BlobAccess? {
+    static func signedAccess(to blob: BlobID, _ query: Form) throws -> BlobAccess? {
         guard let signature = query["s"], let expiry = try query.number("e") else { return nil }
         let link = MediaLink(blob: blob, place: try place(query), expiresAtMs: expiry)
         return .signed(link, signature: signature)
     }
 
     /// What a signed URL names.
-    private static func place(_ query: FormQuery) throws -> MediaPlace? {
+    private static func place(_ query: Form) throws -> MediaPlace? {
         if let text = query["u"] {
             guard let user = UserID(text) else {
                 throw ServiceError(.invalidArgument, "u: is no user")

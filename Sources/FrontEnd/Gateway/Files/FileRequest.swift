@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import NIOHTTP1
 import Session
 import WireProtocol
@@ -61,13 +62,13 @@ enum FileRequest {
             target: target, access: access, request: DownloadRequest(query, fields), known: nil)
     }
 
-    private static func split(_ target: String) -> (BlobID, FormQuery)? {
+    private static func split(_ target: String) -> (BlobID, Form)? {
         let bytes = Array(target.utf8).dropFirst(downloadPrefix.utf8.count)
         guard let mark = bytes.firstIndex(of: UInt8(ascii: "?")),
             !bytes.contains(UInt8(ascii: "#")),
             let blob = BlobID(String(decoding: bytes[..<mark], as: UTF8.self))
         else { return nil }
-        return (blob, FormQuery(String(decoding: bytes[(mark + 1)...], as: UTF8.self)))
+        return (blob, Form(query: String(decoding: bytes[(mark + 1)...], as: UTF8.self)))
     }
 }
 

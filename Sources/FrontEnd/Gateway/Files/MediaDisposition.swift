@@ -1,4 +1,5 @@
 import Bytes
+import Encodings
 
 /// How user content is shown without trusting it.
 ///

@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
@@ -213,6 +214,6 @@ extension Routes {
 extension GatewayContext {
     /// The account in the path, with its escapes undone.
     var name: String {
-        FormQuery.decoded(Substring(parameters.get("name") ?? "").utf8)
+        Form.text(of: Substring(parameters.get("name") ?? "").utf8)
     }
 }

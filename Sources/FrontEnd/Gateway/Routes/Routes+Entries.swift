@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
@@ -90,7 +91,7 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request)
-        let emoji = FormQuery.decoded((context.parameters.get("emoji") ?? "").utf8)
+        let emoji = Form.text(of: (context.parameters.get("emoji") ?? "").utf8)
         let reaction = try decoder(request, context)
             .react(context.seq(), with: emoji, isRemoved: request.method == .delete)
         do {

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import Encodings
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
@@ -113,7 +114,7 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let id: BlobID = try context.identifier("blob")
-        let query = FormQuery(request.uri.query)
+        let query = Form(query: request.uri.query)
         let asked = DownloadRequest(query, HTTPHeaders(request.headers))
         let access: BlobAccess
         if let signed = try DownloadRequest.signedAccess(to: id, query) {

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import Encodings
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore

@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import Hummingbird
 import HummingbirdCore
 import Session
@@ -24,7 +25,7 @@ extension Routes {
     @Sendable private func search(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let form = FormQuery(request.uri.query)
+        let form = Form(query: request.uri.query)
         let scope = ReadScope.search(
             form["q"] ?? "", in: ConversationID(form["conversation"] ?? ""))
         let identity = try await identity(request, reading: scope)

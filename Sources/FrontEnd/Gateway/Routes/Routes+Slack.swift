@@ -1,5 +1,6 @@
 import ChatModel
 import ChatText
+import Encodings
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
@@ -80,24 +81,35 @@ extension Routes {
 
     /// A method's arguments, from the query and from a body that is JSON or either kind of form.
     private func arguments(_ request: Request) async throws -> [JSON] {
-        func object(_ texts: [(name: String, value: String)]) -> JSON {
-            let members = texts.map { ($0.name, JSON(text: $0.value)) }
-            return JSON(object: Dictionary(members) { first, _ in first })
-        }
         let bytes = try await body(request, bytesMax: SlackService.bodyBytesMax)
         let given: JSON
-        if let form = Multipart(contentType: request.headers[.contentType]) {
-            given = object(
-                form.parts(in: bytes).map {
-                    ($0.name, String(decoding: bytes[$0.value], as: UTF8.self))
-                })
-        } else if bytes.first(where: { $0 > 0x20 && $0 < 0x80 }) == UInt8(ascii: "{") {
-            given = JSON(Array(bytes.drop { $0 != UInt8(ascii: "{") }))
-        } else {
-            given = object(FormQuery(String(decoding: bytes, as: UTF8.self), fieldsMax: 256).fields)
+        do {
+            given = try Self.object(in: bytes, ofType: request.headers[.contentType])
+        } catch {
+            throw ServiceError(.invalidArgument, "the body cannot be read: \(error.reason)")
         }
         guard given.isObject else { throw ServiceError(.invalidArgument, "the body is no JSON") }
-        return [given, object(FormQuery(request.uri.query).fields)]
+        return [given, JSON(Form(query: request.uri.query))]
+    }
+
+    private static func object(in bytes: [UInt8], ofType type: String?) throws(Charset.Mismatch)
+        -> JSON
+    {
+        let charset = Charset(contentType: type)
+        if let form = Multipart(contentType: type) {
+            // An attached file may be no text at all.
+            let fields = try form.parts(in: bytes).map { part throws(Charset.Mismatch) in
+                let value = bytes[part.value]
+                return (
+                    part.name,
+                    part.isFile ? (try? charset.decode(value)) ?? "" : try charset.decode(value)
+                )
+            }
+            return JSON(Form(fields: fields))
+        }
+        let text = try charset.decode(bytes).utf8.drop { $0 <= 0x20 }
+        if text.first == UInt8(ascii: "{") { return JSON(Array(text)) }
+        return JSON(try Form(text.isEmpty ? [] : bytes, in: charset))
     }
 
     private static func response(_ reply: SlackReply) -> Response {

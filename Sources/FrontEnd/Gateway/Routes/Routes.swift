@@ -1,4 +1,5 @@
 import ChatModel
+import Encodings
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
@@ -173,7 +174,7 @@ struct Routes: Sendable {
 
     /// A query parameter.
     func query(_ request: Request, _ name: String) -> String? {
-        FormQuery(request.uri.query)[name]
+        Form(query: request.uri.query)[name]
     }
 
     /// A query parameter that is true or false; false if it is absent.
@@ -186,7 +187,7 @@ struct Routes: Sendable {
 
     /// A query parameter that counts.
     func number(_ request: Request, _ name: String) throws(ServiceError) -> UInt64? {
-        try FormQuery(request.uri.query).number(name)
+        try Form(query: request.uri.query).number(name)
     }
 
     /// `limit`, 1…max.
@@ -204,7 +205,7 @@ struct Routes: Sendable {
     func identifiers<Kind>(
         _ request: Request, _ name: String, max: Int
     ) throws(ServiceError) -> [Identifier<Kind>]? {
-        let texts = FormQuery(request.uri.query).all(name)
+        let texts = Form(query: request.uri.query).all(name)
         guard !texts.isEmpty else { return nil }
         let parts = texts.flatMap { $0.split(separator: ",") }
         guard parts.count <= max else {

@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import ChatText
+import Encodings
 package import Logging
 import NIOCore
 import NIOHTTP1

@@ -1,5 +1,6 @@
 internal import Bytes
 package import ChatModel
+import Encodings
 internal import FoundationEssentials
 
 /// Bodies of HTTP requests, to bytes: the client's side.

@@ -1,5 +1,6 @@
 import Backup
 import Bytes
+import Encodings
 import Foundation
 import Secrets
 
