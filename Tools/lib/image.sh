@@ -37,8 +37,6 @@ fill_root() {
     mkdir -p "$tree"/{dev,proc,sys,tmp,etc/ssl/certs} "${image_volumes[@]/#/$tree/}"
     install -D "$2" "$tree/usr/bin/magpie"
     add_libraries "$tree" "$2"
-    # glibc loads these for the code pages in which Windows writes the names in a ZIP archive.
-    cp -r --parents /usr/lib/"$(uname -m)"-linux-gnu/gconv "$tree"
     install -D -t "$tree/usr/share/doc/magpie" "$3" "$root/Tools/packaging/copyright"
     cp -rL /usr/share/common-licenses "$tree/usr/share"
     cp -L /etc/os-release /etc/debian_version "$tree/etc"

@@ -1,12 +1,13 @@
 import Bytes
+import Encodings
 
 /// One file of an archive, as the archive's directory describes it.
 package struct ZipEntry: Sendable {
     /// The path, with `/` between folders. The archive chose it: never use it as a path on a disk.
     package let name: String
-    /// Whether the name is not UTF-8. It is then read in code page 437, as the standard says,
-    /// although Windows writes the code page of its own language.
-    package let isNameGuessed: Bool
+    /// Otherwise it is read in code page 437, as the standard says, although Windows writes the
+    /// code page of its own language. The flag for UTF-8 says nothing, since macOS leaves it out.
+    package let isNameUTF8: Bool
     /// Bytes after unpacking.
     package private(set) var size: UInt64
     private(set) var packedSize: UInt64
@@ -52,27 +53,13 @@ package struct ZipEntry: Sendable {
                 spelling = Array(try field.readRaw(field.remaining).dropFirst(5))
             }
         }
-        name = Self.name(spelled: spelling)
-        isNameGuessed = String(validating: spelling, as: UTF8.self) == nil
+        // Some programs for Windows separate folders with a backslash.
+        spelling.replace([UInt8(ascii: "\\")], with: [UInt8(ascii: "/")])
+        let text = String(validating: spelling, as: UTF8.self)
+        (name, isNameUTF8) = (try text ?? Charset.codePage437.decode(spelling), text != nil)
         let parts = name.utf8.split(separator: UInt8(ascii: "/"))
         isFile =
             !isLink && !parts.isEmpty && name.utf8.last != UInt8(ascii: "/")
             && !parts.contains { $0.elementsEqual("__MACOSX".utf8) }
     }
-
-    /// The name of an entry that has these bytes in the directory.
-    ///
-    /// The flag for UTF-8 is ignored: macOS writes UTF-8 without it, and a name in code page 437
-    /// is hardly ever valid UTF-8. Some programs for Windows separate folders with a backslash.
-    package static func name(spelled spelling: [UInt8]) -> String {
-        let bytes = spelling.map { $0 == UInt8(ascii: "\\") ? UInt8(ascii: "/") : $0 }
-        if let name = String(validating: bytes, as: UTF8.self) { return name }
-        let scalars = bytes.map { $0 < 0x80 ? Unicode.Scalar($0) : codePage437[Int($0) - 0x80] }
-        return String(String.UnicodeScalarView(scalars))
-    }
-
-    private static let codePage437 = Array(
-        ("ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜ¢£¥₧ƒáíóúñÑªº¿⌐¬½¼¡«»░▒▓│┤╡╢╖╕╣║╗╝╜╛┐"
-            + "└┴┬├─┼╞╟╚╔╩╦╠═╬╧╨╤╥╙╘╒╓╫╪┘┌█▄▌▐▀αßΓπΣσµτΦΘΩδ∞φε∩≡±≥≤⌠⌡÷≈°∙·√ⁿ²■\u{A0}")
-            .unicodeScalars)
 }

@@ -191,6 +191,7 @@ final class Collector {
                     height: height.flatMap(UInt32.init(exactly:)))
             ]
         }
+        try files.requireSpelled(paths.first ?? "")
         try omit(.missingFile, name ?? paths.first)
         return []
     }

@@ -3,19 +3,30 @@ import Foundation
 
 /// Finds out which program wrote an export, and which of its files hold the messages.
 struct Recognition {
+    private static let endings: [String] = ["json", "jsonl", "ndjson", "txt"]
+
     let files: ExportFiles
 
     /// The documents nearest to the top decide: deeper ones may be attachments, and people do send
     /// each other exports.
     func recognise() throws -> (Program, [String]) {
         let candidates = files.paths.filter {
-            files.isSingleFile || ["json", "jsonl", "ndjson", "txt"].contains($0.fileExtension)
+            files.isSingleFile || Self.endings.contains($0.fileExtension)
         }
+        var foreign: ImportError?
         let levels = Dictionary(grouping: candidates) { $0.pathParts.count }
         for (_, paths) in levels.sorted(by: { $0.key < $1.key }) {
             var found: [(program: Program, path: String)] = []
             for path in paths {
-                if let program = try program(of: path) { found.append((program, path)) }
+                do {
+                    if let program = try program(of: path) { found.append((program, path)) }
+                } catch let error as ImportError {
+                    // Other files may be attachments, in any encoding.
+                    if path.fileName == "_chat.txt" { throw error }
+                    if (Self.endings + [""]).contains(path.fileExtension) {
+                        foreign = foreign ?? error
+                    }
+                }
             }
             guard let first = found.first else { continue }
             // WhatsApp puts attachments beside the chat.
@@ -31,6 +42,7 @@ struct Recognition {
                 "\(files.name) holds \(found.count) exports, such as \(first.path) and "
                     + "\(found[1].path). Import them one at a time.")
         }
+        if let foreign { throw foreign }
         throw ImportError(try advice())
     }
 

@@ -63,7 +63,7 @@ import Testing
     }
 
     @Test(
-        "channels and files are found under names in the code pages of Windows",
+        "names in code page 437 are read, and those in other pages are refused",
         arguments: [
             ("общий", [0xAE, 0xA1, 0xE9, 0xA8, 0xA9]), ("雑談", [0x8E, 0x47, 0x92, 0x6B]),
             // The second byte of 表 is a backslash.
@@ -78,13 +78,16 @@ import Testing
             "\(blank)x/\(blank)/2024-03-15.json":
                 #"[{"user": "U1", "ts": "1.1", "files": [{"id": "F1", "name": "\#(name).txt"}]}]"#,
             "\(blank)x/\(blank)/attachments/F1-\(blank).txt": "hello",
-            "\(blank)x/\(blank)2/2024-03-15.json": "[]",
         ]
-        let chat = try Imported(
-            bytes: Imported.zip(files).replacing(Array(blank.utf8), with: spelling))
+        let bytes = Imported.zip(files).replacing(Array(blank.utf8), with: spelling)
+        guard name == "café" else {
+            let error = #expect(throws: ImportError.self) { try Imported(bytes: bytes) }
+            #expect(error?.description.contains("unknown code page") == true)
+            return
+        }
+        let chat = try Imported(bytes: bytes)
         #expect(chat.conversations.map(\.title) == [name])
         #expect(try chat.messages.flatMap(\.files).map(chat.contents) == ["hello"])
-        #expect(chat.omissions.map { $0.text.contains("code page") } == [true])
     }
 
     @Test("what cannot be read is named, with the remedy")
@@ -110,7 +113,7 @@ import Testing
 
     @Test("an error of the callback ends the reading and arrives unchanged")
     func callbackError() throws {
-        for seed in FuzzImports.exportSeeds where seed.first != 0 {
+        for seed in FuzzImports.exportSeeds {
             let export = try Export(file: MemoryFile("export", seed), timeZone: .gmt)
             #expect(throws: CancellationError.self) {
                 try export.read { _ in throw CancellationError() }

@@ -54,12 +54,17 @@ import Testing
         #expect(throws: ByteScanner.Malformed.self) { try split(bytes.prefix(cut)) }
     }
 
-    @Test("UTF-16 is read even if a piece ends inside a character", arguments: 1...7)
-    func utf16(pieceSize: Int) throws {
-        let bytes = try #require("\u{FEFF}a🐦🐦\né🐦".data(using: .utf16LittleEndian))
-        let scanner = ByteScanner(try reader(bytes, pieceSize: pieceSize).asUTF8())
-        let lines = try (0..<3).map { _ in try scanner.line() }
-        #expect(lines == [Array("a🐦🐦".utf8), Array("é🐦".utf8), nil])
+    @Test("A byte order mark is skipped, and other encodings are refused", arguments: 1...7)
+    func encodings(pieceSize: Int) throws {
+        func lines(_ text: String, _ encoding: String.Encoding) throws -> [[UInt8]?] {
+            let bytes = try #require(text.data(using: encoding))
+            let scanner = ByteScanner(reader(bytes, pieceSize: pieceSize))
+            return try (0..<3).map { _ in try scanner.line() }
+        }
+        #expect(try lines("\u{FEFF}a🐦🐦\né🐦", .utf8) == [Array("a🐦🐦".utf8), Array("é🐦".utf8), nil])
+        for encoding in [String.Encoding.utf16, .utf16LittleEndian, .utf16BigEndian, .isoLatin1] {
+            #expect(throws: ImportError.self) { try lines("Hi\nGrüße", encoding) }
+        }
     }
 
     @Test("messages come back from the spool, from memory and from its file")

@@ -51,11 +51,12 @@ import Testing
         #expect(complaint { try chat("3/14/24", order: .dayFirst) }.contains("use month-first"))
     }
 
-    @Test("a file that an editor saved in Latin-1 is read with a warning")
-    func latin1() throws {
-        let chat = try Imported(bytes: Array("23.05.24, 21:07 - A: K".utf8) + [0xE4, 0x73, 0x65])
-        #expect(chat.texts == ["K\u{FFFD}se"])
-        #expect(chat.export.assumptions.first?.contains("not UTF-8") == true)
+    @Test("a file that an editor saved in Latin-1 is refused")
+    func latin1() {
+        let error = #expect(throws: ImportError.self) {
+            try Imported(bytes: Array("23.05.24, 21:07 - A: K".utf8) + [0xE4, 0x73, 0x65])
+        }
+        #expect(error?.description.contains("is not UTF-8") == true)
     }
 
     @Test("messages keep their order through the hour that clocks show twice")
@@ -148,11 +149,7 @@ import Testing
             expected.append((second * 1000, "whatsapp:" + author, body))
         }
         let windows = "\u{FEFF}" + text.replacing("\n", with: "\r\n")
-        let encoded = [
-            text.data(using: .utf8), windows.data(using: .utf8),
-            windows.data(using: .utf16LittleEndian), windows.data(using: .utf16BigEndian),
-        ][Int(seed % 4)]
-        let chat = try Imported(bytes: Array(encoded ?? Data()))
+        let chat = try Imported(bytes: Array((seed % 2 == 0 ? text : windows).utf8))
         #expect(chat.messages.elementsEqual(expected) { ($0.atMs, $0.author, $0.text) == $1 })
     }
 }

@@ -172,16 +172,16 @@ def try_time_zone(engine: Engine, _: Path) -> None:
 
 
 def try_code_pages(engine: Engine, _: Path) -> None:
-    """An import finds a channel whose folder Russian Windows has named."""
-    export, name = engine.folder / "slack.zip", "общий"
+    """An import finds a channel whose folder Windows has named, in code page 437."""
+    export, name = engine.folder / "slack.zip", "café"
     blank = "#" * len(name)
     with zipfile.ZipFile(export, "w") as archive:
         archive.writestr("users.json", '[{"id": "U1", "name": "ann"}]')
         archive.writestr("channels.json", json.dumps([{"id": "C1", "name": name}]))
-        archive.writestr(f"{blank}/2024-03-15.json", '[{"user": "U1", "ts": "1.1", "text": "da"}]')
-    export.write_bytes(export.read_bytes().replace(blank.encode(), name.encode("cp866")))
-    volumes = ["moscow:/var/lib/magpie", f"{export}:/{export.name}:ro"]
-    node = Container(engine, "moscow", {"volumes": volumes})
+        archive.writestr(f"{blank}/2024-03-15.json", '[{"user": "U1", "ts": "1.1", "text": "oui"}]')
+    export.write_bytes(export.read_bytes().replace(blank.encode(), name.encode("cp437")))
+    volumes = ["paris:/var/lib/magpie", f"{export}:/{export.name}:ro"]
+    node = Container(engine, "paris", {"volumes": volumes})
     node.await_health()
     report = node.magpie("import", f"/{export.name}", "--yes")
     assert "1 message" in report and "code page" not in report, report

@@ -103,10 +103,8 @@ package enum FuzzImports {
                     """, options: .ignoreUnknownCharacters) ?? Data()),
     ]
 
-    /// One export of each program, and one in UTF-16.
-    package static let exportSeeds: [[UInt8]] =
-        texts.map { Array($0.utf8) }
-        + [texts[0].utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }]
+    /// One export of each program.
+    package static let exportSeeds: [[UInt8]] = texts.map { Array($0.utf8) }
 
     private static let texts = [
         """

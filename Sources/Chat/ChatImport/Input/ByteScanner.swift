@@ -20,10 +20,10 @@ final class ByteScanner {
     private let source: ChunkReader
     private var buffer: [UInt8] = []
     private var position = 0
+    private let name: String
+    private var isAtStart: Bool = true
 
-    init(_ source: ChunkReader) {
-        self.source = source
-    }
+    init(_ source: ChunkReader, name: String = "") { (self.source, self.name) = (source, name) }
 
     /// The next line without its line feed, or an excerpt if it exceeds `limit`; nil at the end.
     func line(limit: Int = ByteScanner.limit) throws -> [UInt8]? {
@@ -42,7 +42,7 @@ final class ByteScanner {
             position = min(end + 1, buffer.count)
             if end < buffer.count { break }
         }
-        return line
+        return try validated(line)
     }
 
     /// The index of the next line feed, or the end of the buffer.
@@ -81,7 +81,7 @@ final class ByteScanner {
     /// The next value, which does not exist if it is invalid or too large.
     func value() throws -> JSON {
         let (bytes, isCut) = try rawValue(limit: Self.limit)
-        return JSON(bytes, isCut: isCut)
+        return JSON(isCut ? bytes : try validated(bytes), isCut: isCut)
     }
 
     func skipValue() throws { _ = try rawValue(limit: 0) }
@@ -98,6 +98,17 @@ final class ByteScanner {
             try body()
             guard try take(",") || peekToken() == UInt8(ascii: close) else { throw Malformed() }
         }
+    }
+
+    /// All five programs write UTF-8.
+    private var foreignText: ImportError {
+        ImportError(
+            "\(name) is not UTF-8. Import the file as the program wrote it, or save it as UTF-8.")
+    }
+
+    private func validated(_ bytes: [UInt8]) throws -> [UInt8] {
+        guard String(validating: bytes, as: UTF8.self) != nil else { throw foreignText }
+        return bytes
     }
 
     private func take(_ sign: Unicode.Scalar) throws -> Bool {
@@ -127,6 +138,11 @@ final class ByteScanner {
         while position == buffer.count {
             guard let piece = try source.next() else { return false }
             (buffer, position) = (piece, 0)
+            guard exchange(&isAtStart, with: false) else { continue }
+            while buffer.count < 3, let more = try source.next() { buffer += more }
+            if buffer.starts(with: "\u{FEFF}".utf8) { position = 3 }
+            // UTF-16 would otherwise pass for broken JSON.
+            if buffer.prefix(2).contains(where: { $0 == 0 || $0 >= 0xFE }) { throw foreignText }
         }
         return true
     }

@@ -9,7 +9,8 @@ struct ExportFiles: Sendable {
     let name: String
     /// Sorted. Of a folder, only the upper levels; of a single file, only itself.
     private(set) var paths: [String] = []
-    private(set) var codePages = CodePages(of: [])
+    /// Whether an archive has names that are not UTF-8, and so may be in any code page.
+    private(set) var hasDoubtfulNames: Bool = false
     var isSingleFile: Bool { single != nil }
 
     private var archive: ZipArchive?
@@ -38,7 +39,7 @@ struct ExportFiles: Sendable {
         if ZipArchive.isArchive(head: head) {
             archive = try ImportError.reading(name) { try ZipArchive(file) }
             paths = (archive?.entries ?? []).map(\.name).distinct.sorted()
-            codePages = CodePages(of: archive?.entries ?? [])
+            hasDoubtfulNames = archive?.entries.contains { !$0.isNameUTF8 } ?? false
         } else {
             (single, self.folder, paths) = (file, folder, [name])
         }
@@ -56,6 +57,14 @@ struct ExportFiles: Sendable {
         archive != nil ? entry(path)?.size : locate(path)?.size
     }
 
+    /// Throws if a name that the export lacks may only be misread. An import cannot add it later.
+    func requireSpelled(_ missing: String) throws {
+        guard hasDoubtfulNames, !missing.utf8.allSatisfy({ $0 < 0x80 }) else { return }
+        throw ImportError(
+            "\(name) has names in an unknown code page, so \(missing) cannot be found. Import "
+                + "the archive that the program made, or unpack this one and import the folder.")
+    }
+
     func open(_ path: String) throws -> ChunkReader {
         let label = archive == nil ? path : name
         let next: () throws -> [UInt8]? = try ImportError.reading(label) {
@@ -70,14 +79,13 @@ struct ExportFiles: Sendable {
     }
 
     func scan(_ path: String) throws -> ByteScanner {
-        ByteScanner(try open(path).asUTF8())
+        ByteScanner(try open(path), name: path)
     }
 
     private func entry(_ path: String) -> ZipEntry? {
         if let entry = archive?.entry(named: path) { return entry }
         guard let archive, let plain = Self.inside(path) else { return nil }
         return archive.entry(named: plain)
-            ?? codePages.spellings(of: path).lazy.compactMap(archive.entry).first
     }
 
     /// Hidden folders are no part of an export: it may lie in a home folder, beside `.ssh`.

@@ -19,9 +19,6 @@ final class SlackReader {
     ]
     private static let dayPattern = Pattern(#"^\d{4}-\d\d-\d\d\.json$"#)
 
-    private static let misreadAdvice =
-        "its name is in an unknown code page; import the archive that Slack made"
-
     /// The file of one day, and the folder of its workspace.
     private typealias Day = (path: String, root: String)
 
@@ -55,9 +52,7 @@ final class SlackReader {
         for (channel, title) in zip(channels, Titles.distinct(channels.map(Self.title))) {
             let days = channel.copies.flatMap { list, info in
                 let name = info["name"].text ?? channel.id
-                let spellings = [name] + out.files.codePages.spellings(of: name)
-                let folder = spellings.first { folders[list.folder + $0 + "/"] != nil } ?? name
-                return [folder, channel.id].flatMap {
+                return [name, channel.id].flatMap {
                     unread.removeValue(forKey: list.folder + $0 + "/") ?? []
                 }
                 .map { Day(path: $0, root: list.folder) }
@@ -65,9 +60,10 @@ final class SlackReader {
             try read(channel, title: title, days: days)
         }
         for folder in unread.filter({ !$0.value.isEmpty }).keys.sorted() {
-            let isMisread = out.files.codePages.areInUse && !folder.allSatisfy(\.isASCII)
-            out.enter(folder, saying: isMisread ? Self.misreadAdvice : "")
-            if !folder.pathParts.contains("__uploads") { try out.omit(.unlistedFolder) }
+            if folder.pathParts.contains("__uploads") { continue }
+            try out.files.requireSpelled(folder)
+            out.enter(folder)
+            try out.omit(.unlistedFolder)
         }
     }
 

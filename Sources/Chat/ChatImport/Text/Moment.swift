@@ -16,23 +16,29 @@ enum Moment {
 
     /// From ISO 8601. `zone` applies if the text names no offset.
     static func iso(_ text: String?, in zone: TimeZone = .gmt) -> UInt64? {
-        guard let groups = text.flatMap(isoPattern.first) else { return nil }
-        let numbers = groups.map { $0.flatMap { Int($0) } ?? 0 }
-        guard let day = day(year: numbers[1], month: numbers[2], day: numbers[3]) else {
+        guard let text = text?.replacing(" ", with: "T") else { return nil }
+        let hasOffset = text.dropFirst(19).contains { "Z+-".contains($0) }
+        guard let date = try? Date(hasOffset ? text : text + "Z", strategy: .iso8601) else {
             return nil
         }
-        let wall = day * 86400 + numbers[4] * 3600 + numbers[5] * 60 + numbers[6]
-        let offset = (numbers[9] * 3600 + numbers[10] * 60) * (groups[8] == "-" ? -1 : 1)
-        let utc = groups[8] == nil ? utc(wall: wall, in: zone) : wall - offset
-        return milliseconds(utc * 1000 + (Int(((groups[7] ?? "") + "000").prefix(3)) ?? 0))
+        // A thousandth must not be lost to the rounding of a `Double`.
+        let wallMs = Int((date.timeIntervalSince1970 * 1e6).rounded(.toNearestOrEven) / 1e3)
+        return milliseconds(
+            hasOffset ? wallMs : utc(wall: wallMs / 1000, in: zone) * 1000 + wallMs % 1000)
     }
 
     /// Days since 1970, or nil if there is no such date.
     static func day(year: Int, month: Int, day: Int) -> Int? {
-        guard (1970..<2100).contains(year), (1...12).contains(month) else { return nil }
-        let lengths = [31, year % 4 == 0 ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
-        guard (1...lengths[month - 1]).contains(day) else { return nil }
-        return (year - 1970) * 365 + (year - 1969) / 4 + lengths[..<(month - 1)].reduce(day - 1, +)
+        guard (1970..<2100).contains(year), (1...12).contains(month), (1...31).contains(day) else {
+            return nil
+        }
+        var time = tm()
+        (time.tm_year, time.tm_mon, time.tm_mday) = (
+            Int32(year - 1900), Int32(month - 1), Int32(day)
+        )
+        // The call moves a day that the month lacks into the next one.
+        let seconds = timegm(&time)
+        return time.tm_mday == day ? seconds / 86400 : nil
     }
 
     /// The second at which clocks in `zone` showed `wall`. When daylight saving time ends they show
@@ -45,8 +51,4 @@ enum Moment {
         guard first != second, second + offset(second) == wall else { return first }
         return first + offset(first) == wall && first >= previous - 120 ? first : second
     }
-
-    private static let isoPattern = Pattern(
-        #"^(\d{4})-(\d\d)-(\d\d)[T ](\d\d):(\d\d):(\d\d)(?:\.(\d+))?"#
-            + #"(?:([Z+-])(?:(\d\d):?(\d\d))?)?$"#)
 }

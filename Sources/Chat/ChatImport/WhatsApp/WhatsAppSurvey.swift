@@ -17,14 +17,8 @@ struct WhatsAppSurvey: Sendable {
         var cast = WhatsAppCast()
         var earlier = WhatsAppKeys.EarlierReading()
         var words: Set<String> = []
-        var brokenLine: Int?
 
         mutating func add(_ entry: WhatsAppEntry) {
-            if brokenLine == nil, !entry.isTooLarge,
-                entry.header.rest.unicodeScalars.contains("\u{FFFD}")
-            {
-                brokenLine = entry.line
-            }
             if words.count < 20 { words.insert(entry.header.word) }
             first = first ?? entry.header
             earlier.add(entry)
@@ -47,11 +41,6 @@ struct WhatsAppSurvey: Sendable {
                 "Lines that begin with a date in another spelling than the first are read as "
                     + "pasted text, not as messages: \(strays.count), from line \(strays.first) on."
             )
-        }
-        if let line = tally.brokenLine {
-            assumptions.append(
-                "Line \(line) has characters that are not UTF-8; they are lost. If an editor "
-                    + "saved the file, import the one that WhatsApp wrote.")
         }
         let unknown = tally.words.filter { !$0.isEmpty && !WhatsAppWords.isTimeOfDay($0) }.sorted()
         if !unknown.isEmpty, tally.words.count > 1 {
