@@ -196,7 +196,7 @@ folder(
             "ChatModel", "ChatEngine",
         ]),
     library("ChatText", ["Bytes", "Encodings"]),
-    library("ChatImport", ["Bytes", "Platform", "Encodings", "Archive", "ChatText"]),
+    library("ChatImport", ["Bytes", "Platform", "Archive", "ChatText"]),
     library("MediaPrivacy"),
     library("Backup", ["Bytes", "Platform", "Secrets", "LSMTree", "ChatModel", "ChatEngine"]),
     library("FanOut", ["ChatModel"]),

@@ -62,7 +62,7 @@ enum House {
             "ChatEngine",
         ],
         "ChatText": ["Encodings"],
-        "ChatImport": ["Encodings", "Platform", "Archive", "ChatText", "Foundation"],
+        "ChatImport": ["Platform", "Archive", "ChatText", "Foundation"],
         "MediaPrivacy": [],
         "Backup": ["Platform", "Secrets", "LSMTree", "ChatModel", "ChatEngine"],
         "FanOut": ["ChatModel"],

@@ -1,5 +1,6 @@
 import ArgumentParser
 import AsyncHTTPClient
+import Encodings
 import Foundation
 import Gateway
 import MagpieServer
@@ -96,11 +97,8 @@ struct OperatorAccess: Sendable {
         /// The token of the file or directory that the command was told.
         private func givenToken() throws -> String? {
             guard let path = tokenPath else { return nil }
-            guard let text = try? String(contentsOfFile: path, encoding: .utf8) else {
-                let isThere = FileManager.default.fileExists(atPath: path)
-                throw CommandFailure(
-                    isThere ? "\(path) cannot be read by this user" : "there is no file \(path)")
-            }
+            let text: String
+            do { text = try TextFile.read(path) } catch { throw CommandFailure(error.description) }
             guard let token = RunningServer.token(in: text) else {
                 throw CommandFailure("\(path) holds no operator token: one word is expected")
             }
@@ -179,7 +177,7 @@ struct OperatorAccess: Sendable {
         // The server writes the file a moment after it has taken the new key.
         for _ in 0..<5 {
             var renewed = self
-            let text = tokenFile.map { (try? String(contentsOfFile: $0, encoding: .utf8)) ?? "" }
+            let text = tokenFile.map { (try? TextFile.read($0)) ?? "" }
             renewed.token = text.map(RunningServer.token(in:)) ?? server?.token
             if renewed.token != nil, renewed.token != token {
                 return try await renewed.call(path, method: method, body: body, seconds: seconds)

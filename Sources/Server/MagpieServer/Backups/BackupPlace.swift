@@ -1,4 +1,5 @@
 package import Backup
+import Encodings
 import Foundation
 import Platform
 
@@ -124,36 +125,24 @@ package struct BackupPlace: Equatable, Sendable {
         return line.precomposedStringWithCanonicalMapping
     }
 
-    /// The file may be a shell's, systemd's or AWS's own. Of several profiles only the first with a
-    /// key counts, together with what stands above them all.
+    /// The file has lines `NAME=VALUE`, and others count for nothing.
     private func variables() throws -> [String: String] {
         guard let credentialsFile else { return ProcessInfo.processInfo.environment }
-        let lines = try Self.lines(of: credentialsFile)
-        let sections = lines.split(omittingEmptySubsequences: false) { $0.hasPrefix("[") }
-            .map(Self.variables(in:))
-        let profile = sections.first { $0["AWS_ACCESS_KEY_ID"] != nil } ?? [:]
-        return profile.merging(sections.first ?? [:]) { own, _ in own }
-    }
-
-    private static func variables(in lines: ArraySlice<String>) -> [String: String] {
-        let pairs = lines.compactMap { line -> (String, String)? in
-            let sides = line.trimmingPrefix("export ").split(separator: "=", maxSplits: 1)
-                .map { $0.trimmingCharacters(in: [" ", "\t", "\"", "'"]) }
-            return sides.count == 2 ? (sides[0].uppercased(), sides[1]) : nil
+        let pairs = try Self.lines(of: credentialsFile).compactMap { line in
+            line.wholeMatch(of: /(?:export )?(\w+)\s*=\s*["']?(.*?)["']?/).map {
+                ($0.1.uppercased(), String($0.2))
+            }
         }
-        return Dictionary(pairs) { first, _ in first }
+        return try Dictionary(pairs.filter { $0.0.hasPrefix("AWS_") && !$0.1.isEmpty }) { _, _ in
+            throw BackupError("\(credentialsFile) has several keys or profiles: keep one")
+        }
     }
 
     /// Those that are not empty, without what editors add.
     private static func lines(of path: String) throws -> [String] {
-        guard let data = FileManager.default.contents(atPath: path) else {
-            throw BackupError("\(path) is missing, or cannot be read by this user")
-        }
-        let isWide = data.starts(with: [0xFF, 0xFE]) || data.starts(with: [0xFE, 0xFF])
-        guard let text = String(data: data, encoding: isWide ? .utf16 : .utf8) else {
-            throw BackupError("\(path) is no text: save it as UTF-8")
-        }
+        let text: String
+        do { text = try TextFile.read(path) } catch { throw BackupError(error.description) }
         return text.split(whereSeparator: \.isNewline)
-            .map { $0.trimmingCharacters(in: [" ", "\t", "\u{FEFF}"]) }.filter { !$0.isEmpty }
+            .map { $0.trimmingCharacters(in: [" ", "\t"]) }.filter { !$0.isEmpty }
     }
 }

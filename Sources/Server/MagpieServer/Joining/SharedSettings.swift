@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 /// The settings that say how a server treats its users. A node that joins takes them over, or it
@@ -43,7 +44,7 @@ package struct SharedSettings: Codable, Equatable, Sendable {
         let provider = settings.resolved.provider
         providerSecret =
             provider.secret
-            ?? provider.secretFile.flatMap { try? String(contentsOfFile: $0, encoding: .utf8) }
+            ?? provider.secretFile.flatMap { try? TextFile.read($0) }
     }
 }
 

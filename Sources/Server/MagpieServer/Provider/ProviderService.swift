@@ -26,7 +26,7 @@ final class ProviderService: Sendable {
     ) throws(ConfigurationError) {
         var settings = configuration.provider
         if let file = settings.secretFile {
-            settings.secret = String(decoding: try SettingsFile.bytes(of: file), as: UTF8.self)
+            settings.secret = try ConfigurationError.text(of: file)
                 .trimmingCharacters(in: .whitespacesAndNewlines)
             if settings.secret == "" {
                 throw ConfigurationError("\(file) is empty; write the client secret in it")

@@ -5,20 +5,13 @@ enum RelayTokens {
     private static let lengths = 16...512
 
     static func read(_ path: String) throws(ConfigurationError) -> [String] {
-        guard let bytes = FileManager.default.contents(atPath: path) else {
-            throw ConfigurationError(
-                "the token file \(path) is missing, or this user cannot read it")
-        }
-        let isWide = bytes.starts(with: [0xFF, 0xFE]) || bytes.starts(with: [0xFE, 0xFF])
-        let text =
-            (isWide ? String(data: bytes, encoding: .utf16) : nil)
-            ?? String(decoding: bytes, as: UTF8.self)
+        let text = try ConfigurationError.text(of: path)
         var tokens: [String] = []
         for (index, line) in text.split(
             omittingEmptySubsequences: false, whereSeparator: \.isNewline
         ).enumerated() {
             let token = line.prefix { $0 != "#" }.trimmingCharacters(
-                in: .whitespaces.union(["\u{FEFF}"]))
+                in: .whitespaces)
             if token.isEmpty { continue }
             guard lengths.contains(token.utf8.count),
                 token.utf8.allSatisfy({ (0x21...0x7E).contains($0) })

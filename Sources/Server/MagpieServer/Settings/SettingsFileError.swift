@@ -33,7 +33,7 @@ enum SettingsFileError {
             let place = yaml.index(
                 yaml.startIndex, offsetBy: offset ?? 0, limitedBy: yaml.endIndex)
             return "\(SettingsFile.mark(of: place ?? yaml.endIndex, in: yaml)): "
-                + "a control character stands here; remove it"
+                + "a control character stands here; remove it, or save the file as UTF-8"
         default:
             return " \(error)"
         }

@@ -1,3 +1,4 @@
+import Encodings
 import Yams
 
 /// Where a setting was given.
@@ -86,7 +87,7 @@ extension SettingsLayer {
             return take(setting.isList ? Node(items) : Node(text), for: setting, from: .variable)
         }
         do throws(ConfigurationError) {
-            let members = try SettingsFile.members(in: Array(text.utf8), named: setting.variable)
+            let members = try SettingsFile.members(in: text, named: setting.variable)
             take(.mapping(members), for: setting, from: .variable)
         } catch {
             mistakes += error.mistakes
@@ -120,19 +121,19 @@ extension SettingsLayer {
 
     /// A configuration file.
     init(file: String) {
-        do throws(ConfigurationError) {
-            self.init(bytes: try SettingsFile.bytes(of: file), of: file)
+        do {
+            self.init(text: try TextFile.read(file), of: file)
         } catch {
             self.init()
-            mistakes = error.mistakes
+            mistakes = [error.description]
         }
     }
 
     /// What stands in a configuration file.
-    init(bytes: [UInt8], of file: String) {
+    init(text: String, of file: String) {
         let members: Node.Mapping
         do throws(ConfigurationError) {
-            members = try SettingsFile.members(in: bytes, named: file)
+            members = try SettingsFile.members(in: text, named: file)
         } catch {
             mistakes = error.mistakes
             return

@@ -66,17 +66,15 @@ import Testing
             try mistakes(of: .init(environment: ["MAGPIE_MEMORY": "x"])) == [
                 "MAGPIE_MEMORY is x; expected a whole number of megabytes, 64 to 1048576"
             ])
-        let unknown = ["MAGPIE_DISKBUDGET": "1", "MAGPIE_CLUSTER": "eu", "MAGPIE_VERSION": "x"]
+        let unknown = ["MAGPIE_DISKBUDGET": "1", "MAGPIE_VERSION": "x"]
         let settings = try ServerSettings.Source(environment: unknown).read()
-        #expect(settings.given.isEmpty && settings.warnings.count == 3)
+        #expect(settings.given.isEmpty && settings.warnings.count == 2)
         #expect(
-            settings.warnings.prefix(2) == [
-                "MAGPIE_CLUSTER is ignored; expected an object with name, number, peerListen, "
-                    + "nodes, tls",
-                "MAGPIE_DISKBUDGET is no setting; did you mean MAGPIE_DISK_BUDGET?",
-            ])
+            settings.warnings[0]
+                == "MAGPIE_DISKBUDGET is no setting; did you mean MAGPIE_DISK_BUDGET?")
+        #expect(try mistakes(of: .init(environment: ["MAGPIE_CLUSTER": "eu"])).count == 1)
         #expect(
-            settings.warnings[2].hasPrefix("MAGPIE_VERSION is no setting; known are MAGPIE_DATA,"))
+            settings.warnings[1].hasPrefix("MAGPIE_VERSION is no setting; known are MAGPIE_DATA,"))
     }
 
     @Test("A variable holds a cluster as YAML or JSON, and its mistakes name the member")
@@ -241,7 +239,7 @@ import Testing
         let examples = settings.commentedFile.split(separator: "\n").map {
             $0.hasPrefix("# ") && !$0.hasPrefix("#  ") ? "" : $0.drop { $0 == "#" }
         }
-        let all = SettingsLayer(bytes: [UInt8](examples.joined(separator: "\n").utf8), of: "f")
+        let all = SettingsLayer(text: examples.joined(separator: "\n"), of: "f")
         #expect(all.mistakes.isEmpty && all.values.count == Setting.all.count)
     }
 }

@@ -59,7 +59,7 @@ import Testing
             let value = try #require(setting.defaultValue ?? setting.sample, "\(setting.key)")
             let json = String(
                 decoding: try JSONEncoder().encode([setting.key: value]), as: UTF8.self)
-            let layer = SettingsLayer(bytes: [UInt8](json.utf8), of: "f")
+            let layer = SettingsLayer(text: json, of: "f")
             #expect(layer.mistakes.isEmpty && layer.values[setting.key] == value)
         }
     }
@@ -106,7 +106,7 @@ import Testing
             "listen":"::1:8081","memory":256,"origins":["https:\/\/a.org"],"presenceTtl":60,
             "publicUrl":"http:\/\/127.0.0.1:8081","rateLimits":false,"scrub":0}
             """#
-        let layer = SettingsLayer(bytes: [UInt8](json.utf8), of: "f")
+        let layer = SettingsLayer(text: json, of: "f")
         #expect(layer.mistakes.isEmpty)
         #expect(
             layer.values == [

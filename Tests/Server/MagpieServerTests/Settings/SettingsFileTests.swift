@@ -12,31 +12,60 @@ import Testing
         """
 
     private func layer(_ text: String) -> SettingsLayer {
-        SettingsLayer(bytes: [UInt8](text.utf8), of: "f")
+        SettingsLayer(text: text, of: "f")
+    }
+
+    /// Reads bytes from a real file. Its mistakes lack the path.
+    private func layer(saved bytes: [UInt8], as name: String) throws -> (
+        layer: SettingsLayer, mistakes: [String]
+    ) {
+        let path = FileManager.default.temporaryDirectory.path + "/\(UUID())-\(name)"
+        try Data(bytes).write(to: URL(filePath: path))
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        let layer = SettingsLayer(file: path)
+        return (layer, layer.mistakes.map { $0.replacing(path, with: name) })
     }
 
     @Test(
         "What people write is read",
         arguments: [
-            "{\"data\":\"/d\",\"memory\":64,\"rateLimits\":false}",
-            "{\n\t\"data\" : \"\\/d\",\n\t\"memory\": 64.0,\n\t\"rateLimits\": false\n}\n",
-            "// mine\n{\"data\": \"/d\", /* of \"512\" */ \"memory\": 64,// half\n"
-                + "\"rateLimits\": false, // last\n}",
-            "\t{ \"memory\": 6.4e1/* small */, 'data': '/d', rateLimits: off, } // end",
-            "data: /d\nmemory: 64\nrateLimits: false\n",
-            "# mine\r\ndata: \"/d\"  # here\r\nmemory: 64\r\nrateLimits: no\r\nscrub:\r\n",
-            "---\ndata: '/d'\nmemory: 64\nrateLimits: Off\nscrub: null\n...\n",
-            "\u{FEFF}data: /d\nmemory: 64\nrateLimits: off",
+            ("f.yaml", "{\"data\":\"/d\",\"memory\":64,\"rateLimits\":false}"),
+            (
+                "f.yaml",
+                "{\n\t\"data\" : \"\\/d\",\n\t\"memory\": 64.0,\n\t\"rateLimits\": false\n}\n"
+            ),
+            (
+                "f.json",
+                "// mine\n{\"data\": \"/d\", /* of \"512\" */ \"memory\": 64,// half\n"
+                    + "\"rateLimits\": false, // last\n}"
+            ),
+            (
+                "F.JSON",
+                "\t{ \"memory\": 6.4e1/* small */, 'data': '/d', rateLimits: 'off', } // end"
+            ),
+            ("f", "data: /d\nmemory: 64\nrateLimits: false\n"),
+            ("f", "# mine\r\ndata: \"/d\"  # here\r\nmemory: 64\r\nrateLimits: no\r\nscrub:\r\n"),
+            ("f", "---\ndata: '/d'\nmemory: 64\nrateLimits: Off\nscrub: null\n...\n"),
         ])
-    func forms(text: String) {
-        let utf16 = Array(text.utf16)
-        let little = utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
-        let big = utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
-        for bytes in [[UInt8](text.utf8), little, [0xFF, 0xFE] + little, [0xFE, 0xFF] + big, big] {
-            let layer = SettingsLayer(bytes: bytes, of: "f")
-            #expect(layer.mistakes.isEmpty)
+    func forms(name: String, text: String) throws {
+        let marked = "\u{FEFF}" + text
+        let little = marked.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
+        let big = marked.utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
+        for bytes in [[UInt8](text.utf8), [UInt8](marked.utf8), little, big] {
+            let (layer, mistakes) = try layer(saved: bytes, as: name)
+            #expect(mistakes.isEmpty)
             #expect(layer.values == ["data": "/d", "memory": 64, "rateLimits": false])
         }
+    }
+
+    @Test("Comments move no place, and a key that stands twice is refused")
+    func comments() {
+        let text = "/* a\n b */ {\"memory\": /* c */ 64.5, // d\n}"
+        #expect(layer(text).mistakes.first?.hasPrefix("f:2:26: memory is 64.5") == true)
+        #expect(
+            layer("{\"scrub\": 1, \"scrub\": 2}").mistakes == [
+                "f:1:2: scrub is given twice; keep one"
+            ])
     }
 
     @Test(
@@ -110,7 +139,10 @@ import Testing
                 "scrub: 1\ndata:\u{A0}/d\nmemory: 64",
                 "f:2:5: a no-break space stands behind this colon; write a plain one"
             ),
-            ("data: a\u{1}b", "f:1:8: a control character stands here; remove it"),
+            (
+                "data: a\u{1}b",
+                "f:1:8: a control character stands here; remove it, or save the file as UTF-8"
+            ),
             (
                 "memory=64",
                 "f:1:1: no setting stands here; expected lines as memory: 512, with a "
@@ -182,13 +214,12 @@ import Testing
         #expect(settings.node.isExposed == isExposed)
     }
 
-    @Test("A file in another encoding is refused where its first foreign letter stands")
-    func foreignEncoding() {
-        let bytes = [UInt8]("scrub: 1\ndata: /sm".utf8) + [0xF8] + [UInt8]("rrebr\n".utf8)
-        #expect(
-            SettingsLayer(bytes: bytes, of: "f").mistakes == [
-                "f:2:10: a character that is not UTF-8 stands here; save the file as UTF-8"
-            ])
+    @Test("A file in another encoding is refused")
+    func foreignEncoding() throws {
+        let latin = [UInt8]("scrub: 1\ndata: /sm".utf8) + [0xF8] + [UInt8]("rrebr\n".utf8)
+        #expect(try layer(saved: latin, as: "f").mistakes == ["f is not UTF-8; save it as UTF-8"])
+        let unmarked = "scrub: 1".utf8.flatMap { byte -> [UInt8] in [byte, 0] }
+        #expect(try layer(saved: unmarked, as: "f").mistakes.first?.hasSuffix("as UTF-8") == true)
     }
 
     @Test("All mistakes of a file are found, in its order")
