@@ -22,7 +22,7 @@ enum House {
         "Platform": ["CLinux", "Glibc"],
         "Secrets": ["CCrypto", "FoundationEssentials"],
         "Encodings": ["Foundation"],
-        "Archive": ["Encodings", "Platform", "CZlib"],
+        "Archive": ["FoundationEssentials", "Encodings", "Platform", "CZlib"],
         "Outbound": [
             "AsyncHTTPClient", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1", "NIOPosix",
             "NIOSSL",

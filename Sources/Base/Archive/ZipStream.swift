@@ -1,4 +1,5 @@
 import Bytes
+import FoundationEssentials
 
 /// Writes a ZIP archive from front to back, without a file and without seeking. Each call returns
 /// the bytes to send next: `begin`, any number of `add` and `end` for each entry, then `finish`.
@@ -154,20 +155,14 @@ package struct ZipStream: Sendable {
         return out.bytes
     }
 
-    /// Date and time in UTC, moved into the years 1980 to 2099, where every fourth is a leap year.
+    /// Date and time in UTC, moved into the years 1980 to 2099.
     private static func dosTime(_ seconds: UInt64) -> UInt32 {
-        let since1980 = UInt32(min(max(seconds, 315_532_800), 4_102_444_799) - 315_532_800)
-        var (day, time) = since1980.quotientAndRemainder(dividingBy: 86400)
-        let year = day * 4 / 1461
-        day -= (year * 1461 + 3) / 4
-        var month: UInt32 = 1
-        for length: UInt32 in [31, year % 4 == 0 ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30] {
-            if day < length { break }
-            day -= length
-            month += 1
-        }
-        let date: UInt32 = year << 9 | month << 5 | (day + 1)
-        let minutes: UInt32 = (time / 3600) << 6 | time / 60 % 60
-        return date << 16 | minutes << 5 | time % 60 / 2
+        let date = Date(
+            timeIntervalSince1970: Double(min(max(seconds, 315_532_800), 4_102_444_799)))
+        let at = Calendar(identifier: .gregorian).dateComponents(in: .gmt, from: date)
+        let fields = [
+            (at.month, 4), (at.day, 5), (at.hour, 5), (at.minute, 6), (at.second.map { $0 / 2 }, 5),
+        ]
+        return UInt32(fields.reduce((at.year ?? 1980) - 1980) { $0 << $1.1 | ($1.0 ?? 0) })
     }
 }

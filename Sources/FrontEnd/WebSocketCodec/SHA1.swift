@@ -1,5 +1,6 @@
 /// SHA-1 (FIPS 180-4), for the one place where the WebSocket handshake asks for it: proof that the
 /// server read the key (RFC 6455, section 4.2.2). It protects nothing and is used for nothing else.
+/// libcrypto's would make every program on `MagpieClient` need `libssl-dev`.
 enum SHA1 {
     /// The 20-byte digest of `message`.
     static func digest(_ message: [UInt8]) -> [UInt8] {

@@ -1,3 +1,5 @@
+import FoundationEssentials
+
 /// The opening handshake's rules (RFC 6455, section 4) as functions of header values.
 package enum WebSocketHandshake {
     /// The only protocol version there is.
@@ -7,22 +9,18 @@ package enum WebSocketHandshake {
 
     /// The `Sec-WebSocket-Accept` that answers a `Sec-WebSocket-Key`.
     package static func accept(forKey key: String) -> String {
-        Base64.encode(SHA1.digest([UInt8]((key + guid).utf8)))
+        Data(SHA1.digest([UInt8]((key + guid).utf8))).base64EncodedString()
     }
 
     /// True when `key` is the base64 of 16 bytes, as every honest client's is.
     package static func isValidKey(_ key: String) -> Bool {
-        key.utf8.count == 24 && Base64.decodedCount(key) == 16
+        Data(base64Encoded: key).map { $0.count == 16 && $0.base64EncodedString() == key } ?? false
     }
 
     /// A client's `Sec-WebSocket-Key` from 128 random bits.
     package static func makeKey(_ high: UInt64, _ low: UInt64) -> String {
-        Base64.encode(
-            [high, low].flatMap { word in
-                stride(from: UInt64(56), through: 0, by: -8).map {
-                    UInt8(truncatingIfNeeded: word >> $0)
-                }
-            })
+        Data([high, low].flatMap { withUnsafeBytes(of: $0.bigEndian, [UInt8].init) })
+            .base64EncodedString()
     }
 
     /// What a server does about an offer of subprotocols.

@@ -1,3 +1,5 @@
+import Bytes
+
 extension OpenAPI {
     /// A JSON value as its text, so that the generated schemas go into the document unparsed.
     struct JSON: Sendable, ExpressibleByStringLiteral, ExpressibleByDictionaryLiteral {
@@ -30,17 +32,6 @@ extension OpenAPI {
 
         static func flag(_ value: Bool) -> JSON { JSON(text: String(value)) }
 
-        static func string(_ value: String) -> JSON {
-            var text = "\""
-            for scalar in value.unicodeScalars {
-                if scalar == "\"" || scalar == "\\" || scalar.value < 0x20 {
-                    text += "\\u00" + (scalar.value < 0x10 ? "0" : "")
-                    text += String(scalar.value, radix: 16)
-                } else {
-                    text.unicodeScalars.append(scalar)
-                }
-            }
-            return JSON(text: text + "\"")
-        }
+        static func string(_ value: String) -> JSON { JSON(text: JSONText.quoted(value)) }
     }
 }

@@ -103,11 +103,20 @@ final class S3Client: Sendable {
         throw BackupError("\(place): \(bucket.endpoint) \(failure)".escaped)
     }
 
-    /// The texts of all elements of a name. S3's answers need no more of XML.
+    /// The texts of all elements of a name. `XMLParser` would tie the program to one version of
+    /// libxml2, for five fields.
     private static func values(_ element: String, in xml: String) -> [String] {
-        xml.components(separatedBy: "<\(element)>").dropFirst().map { rest in
-            [("&quot;", "\""), ("&apos;", "'"), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")]
-                .reduce(String(rest.prefix { $0 != "<" })) { $0.replacing($1.0, with: $1.1) }
+        let named: [Substring: String] = [
+            "quot": "\"", "apos": "'", "lt": "<", "gt": ">", "amp": "&",
+        ]
+        return xml.components(separatedBy: "<\(element)>").dropFirst().map { rest in
+            let text = String(rest.prefix { $0 != "<" })
+            guard text.utf8.contains(UInt8(ascii: "&")) else { return text }
+            return text.replacing(/&(#x?)?(\w+);/) { found in
+                let number = found.1.flatMap { UInt32(found.2, radix: $0 == "#" ? 10 : 16) }
+                return number.flatMap(Unicode.Scalar.init).map(String.init) ?? named[found.2]
+                    ?? String(found.0)
+            }
         }
     }
 }
