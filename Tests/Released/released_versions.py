@@ -11,6 +11,8 @@ VERSIONS = {
     "2e0e595": ["one", "three", "killed", "replayed", "spread", "backup"],
     "69bca017": ["one", "three", "killed", "replayed", "spread", "joined", "backup"],
 }
+# The release whose programs must keep working.
+LAST = list(VERSIONS)[-1]
 VERSIONS_WITH_IMPORTS = list(VERSIONS)[1:]
 CLUSTER_SIZES = {"three": 3, "killed": 3, "replayed": 3, "spread": 6, "joined": 3}
 PASSPHRASE = "released backup"

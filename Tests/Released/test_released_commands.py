@@ -1,17 +1,16 @@
-"""Every command and option that a released version had is still there."""
+"""Every command and option that the last release had is still there."""
 
 import json
 
 import pytest
 from released_commands import PROGRAMS, commands
-from released_versions import HERE, VERSIONS
+from released_versions import HERE, LAST
 
 
 @pytest.mark.parametrize("program", PROGRAMS)
-@pytest.mark.parametrize("version", VERSIONS)
-def test_commands_keep_their_options(version: str, program: str) -> None:
+def test_commands_keep_their_options(program: str) -> None:
     """Today's help names them all."""
-    released = json.loads((HERE / version / "commands.json").read_text())
+    released = json.loads((HERE / LAST / "commands.json").read_text())
     assert program in released
     today = commands(program)
     gone = []

@@ -111,9 +111,7 @@ def test_stored_data_opens_whole(version: str, name: str, nodes: list[Process]) 
 
 
 @pytest.mark.parametrize(("version", "name"), [("2e0e595", "one")])
-def test_a_stored_bot_works_like_a_new_one(
-    version: str, name: str, nodes: list[Process]
-) -> None:
+def test_a_stored_bot_works_like_a_new_one(version: str, name: str, nodes: list[Process]) -> None:
     """Its token still works, and it gets threads in today's form."""
     url, programs = nodes[0].url, stored_reads(version, name)["_programs"]
     headers = {"Authorization": f"Bearer {programs['bot'][::-1]}"}

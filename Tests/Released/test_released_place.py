@@ -42,8 +42,8 @@ def test_a_released_place_is_added_to(version: str, tmp_path: Path) -> None:
     assert said.count(": whole") == 2
 
 
-def test_reopening_gives_a_deleted_group_no_members(version: str, tmp_path: Path) -> None:
-    """The released rows know no deletion, so the group stays closed by losing its members."""
+def test_a_deleted_group_stays_deleted_in_old_rows(version: str, tmp_path: Path) -> None:
+    """Also in rows whose own release knew no deletion, since a restore raises them."""
     place, secret = unpack(version, tmp_path)
     with serve(tmp_path / "one", "--memory", "64") as server:
         server.await_ready()

@@ -1,4 +1,4 @@
-"""Programs written against released Swift libraries, and those of the manual, build and run.
+"""A program written against the last released library, and those of the manual, build and run.
 
 They are built in packages of their own, which depend on a clone of this repository. So each test
 sees only what is committed.
@@ -16,7 +16,7 @@ from bots import example
 from keyholders import Keyholder
 from people import PASSWORD, Site
 from released_processes import serve
-from released_versions import HERE, ROOT, VERSIONS
+from released_versions import HERE, LAST, ROOT
 from rooms import Caller, Member
 from servers import wait_until
 
@@ -34,7 +34,7 @@ let package = Package(
 )
 """
 
-# This program calls only what the first release offered.
+# This program knows nothing of encryption.
 READER = """import MagpieClient
 let words = CommandLine.arguments
 let client = try await ChatClient.signIn(url: words[1], username: words[2], password: words[3])
@@ -96,7 +96,7 @@ def url(data: Path) -> Iterator[str]:
 @pytest.fixture(scope="module")
 def package(url: str, clone: Path, folder: Path) -> Path:
     """One package with all chat programs, so that the library compiles once."""
-    programs = {f"v{one}": (HERE / one / "program.swift.txt").read_text() for one in VERSIONS}
+    programs = {"released": (HERE / LAST / "program.swift.txt").read_text()}
     programs["reader"] = READER
     programs["bot"] = example("swift")
     programs = {name: text.replace("http://127.0.0.1:8080", url) for name, text in programs.items()}
@@ -133,10 +133,9 @@ def test_a_program_without_encryption_sees_locks(url: str, package: Path) -> Non
     assert bob.texts(room) == ["Secret"]
 
 
-@pytest.mark.parametrize("version", VERSIONS)
-def test_a_released_program_builds_and_chats(version: str, package: Path) -> None:
+def test_a_released_program_builds_and_chats(package: Path) -> None:
     """It reads back the message that it sent."""
-    assert "a magpie!" in run(package, f"v{version}")
+    assert "a magpie!" in run(package, "released")
 
 
 def test_the_bot_of_the_manual_answers(url: str, data: Path, package: Path) -> None:

@@ -67,26 +67,6 @@ import Testing
         #expect(try purge() == 1)
     }
 
-    /// Offline rows without a stamp are of the first level.
-    @Test mutating func rowsOfAnEarlierLevelLoseTheMessagesBeforeThePurge() throws {
-        try world.send("canary", by: bob, to: group)
-        let before = world
-        try world.run(.people(.delete(group, by: ann)))
-        let after = world
-        let count = try before.offline { older in
-            var erasures = Erasures()
-            var closures = Closures(against: older)
-            try after.offline { newer in
-                try newer.scan(.conversations) {
-                    try closures.note(.conversations, key: $0, value: $1)
-                }
-            }
-            try closures.noteDeleted(in: &erasures)
-            return try older.enforce(erasures)
-        }
-        #expect(count == 1)
-    }
-
     @Test mutating func onlyAnOwnerMayAndNotAgainstAnExemption() throws {
         try world.run(.changeMembers(conversation: group, by: ann, users: [bob], role: .admin))
         #expect(try world.run(.people(.delete(group, by: bob))).code == .permissionDenied)

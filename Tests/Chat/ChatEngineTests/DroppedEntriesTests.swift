@@ -44,9 +44,12 @@ struct DroppedEntriesTests {
     }
 
     private mutating func sweep() throws {
+        var last: [Command] = []
         for _ in 0..<50 {
             let due = try world.ask.dueRanges(in: group, received: 0, wallMs: world.nowMs)
-            if due.isEmpty { return }
+            // An old level keeps its tombstones, so the request to drop them never ends.
+            if due.isEmpty || world.level < .previous && due.map(\.command) == last { return }
+            last = due.map(\.command)
             try #require(try world.run(due.map(\.command)).allSatisfy { $0 == .done })
         }
         Issue.record("expiry does not end")
@@ -70,7 +73,7 @@ struct DroppedEntriesTests {
 
     @Test(
         "Pages keep every seq and count, and the entries about members",
-        arguments: [ShardLevel.sturdy, .careful])
+        arguments: [ShardLevel.previous, .third])
     mutating func pages(expiredAt level: ShardLevel) throws {
         world = World()
         world.level = level
@@ -78,8 +81,8 @@ struct DroppedEntriesTests {
         try fill(2_000)
         let before = try entries()
         try sweep()
-        #expect((rowCount > 4_000) == (level == .careful))
-        world.level = .sturdy
+        #expect((rowCount > 4_000) == (level == .third))
+        world.level = .previous
         _ = try world.run([])
         try sweep()
         #expect(rowCount < 250 && !world.holds("canary".utf8))

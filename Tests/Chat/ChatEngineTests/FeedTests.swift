@@ -46,7 +46,7 @@ import Testing
     @Test("A row that reaches a list after its cause is a change of its own")
     func lateRow() throws {
         var world = World()
-        world.level = .discreet
+        world.level = .second
         let group = try world.group(Array(users[..<2]))
         let early = try world.ask.changes(for: users[1], since: .start)
         #expect(early.changed.isEmpty)

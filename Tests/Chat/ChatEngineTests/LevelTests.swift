@@ -50,8 +50,8 @@ import Testing
     @Test(
         "Random commands at a released level write what its release writes",
         arguments: [
-            (.first, 2_216_387_867_057_945_496), (.discreet, 15_722_553_568_817_045_618),
-            (.careful, 11_951_062_622_685_189_212),
+            (.first, 2_216_387_867_057_945_496), (.second, 15_722_553_568_817_045_618),
+            (.third, 11_951_062_622_685_189_212),
         ] as [(ShardLevel, UInt64)])
     func releasedAtRandom(level: ShardLevel, written: UInt64) throws {
         var world = World { $0.smallGroupMembers = 3 }
@@ -67,8 +67,8 @@ import Testing
     @Test(
         "Every kind of command at a released level writes what release 0.5.0 writes there",
         arguments: [
-            (.first, 7_476_579_085_326_500_601), (.discreet, 9_287_796_936_017_816_941),
-            (.careful, 10_256_249_697_814_865_885), (.sturdy, 6_316_275_718_228_304_856),
+            (.first, 7_476_579_085_326_500_601), (.second, 9_287_796_936_017_816_941),
+            (.third, 10_256_249_697_814_865_885), (.previous, 6_316_275_718_228_304_856),
         ] as [(ShardLevel, UInt64)])
     func pinned(level: ShardLevel, written: UInt64) throws {
         #expect(try ReleasedCommands().written(at: level) == written)
@@ -100,16 +100,16 @@ import Testing
         let lines = try ReleasedCommands().lines.prefix { !$0.command.kindName.hasPrefix("split") }
         let stampMs = try #require(lines.last).stampMs
         var replica = ReleasedCommands.Replica()
-        for line in lines { try replica.apply([line], at: .sturdy) }
+        for line in lines { try replica.apply([line], at: .previous) }
         var writing: Set<String> = []
         for command in Samples.commands {
             let line = ReleasedCommands.Line(
                 stampMs: stampMs, bytes: CommandCodec.encode(command), command: command)
             var copy = replica.withoutCaches()
-            if try copy.writesRows(for: line, at: .sturdy) { writing.insert(command.kindName) }
+            if try copy.writesRows(for: line, at: .previous) { writing.insert(command.kindName) }
         }
         #expect(writing.isSuperset(of: ["setTitle", "people.account.signOut"]))
-        #expect(writing.subtracting(ReleasedCommands.kinds(of: .sturdy)).isEmpty)
+        #expect(writing.subtracting(ReleasedCommands.kinds(of: .previous)).isEmpty)
     }
 
     @Test("A level never falls, and a later release's is refused")

@@ -41,9 +41,9 @@ import Testing
     func ownWrites() throws {
         var world = World { $0.changedMax = 70 }
         let users = Make.users(2)
-        world.level = .discreet
+        world.level = .second
         var all = try (1...5).map { try world.group(users, number: $0) }
-        world.level = .careful
+        world.level = .third
         all += try (6...10).map { try world.group(users, number: $0) }
         try world.workOff()
         all += try (11...300).map { try world.group(users, number: $0) }

@@ -158,14 +158,14 @@ import Testing
     }
 
     @Test(
-        "From level 3 on, only messages are answered", arguments: [ShardLevel.discreet, .careful])
+        "From level 3 on, only messages are answered", arguments: [ShardLevel.second, .third])
     func replyToMembership(level: ShardLevel) throws {
         var world = World()
         world.level = level
         let group = try world.group(Array(users[..<2]))
         let reply = MessageContent(text: "welcome", replyTo: 2)
         let result = try world.run(.message(in: group, peer: nil, by: author(0, 1), .send(reply)))
-        #expect(result.code == (level == .careful ? .invalidArgument : nil))
+        #expect(result.code == (level == .third ? .invalidArgument : nil))
     }
 
     @Test("An edit rewrites the message, stands in the log, and moves the revision")

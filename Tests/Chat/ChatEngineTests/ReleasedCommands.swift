@@ -123,7 +123,7 @@ struct ReleasedCommands {
         """,
     ]
 
-    static let levels: [ShardLevel] = [.first, .discreet, .careful, .sturdy]
+    static let levels: [ShardLevel] = [.first, .second, .third, .previous]
 
     let lines: [Line]
 

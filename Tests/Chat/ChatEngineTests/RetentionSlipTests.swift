@@ -92,7 +92,7 @@ import Testing
     }
 
     @Test mutating func levelTwoKeepsItsRules() throws {
-        world.level = .discreet
+        world.level = .second
         let pair = try world.direct(ann, bob)
         try world.run(.retention(pair, .choose(by: ann, Retention(text: Lifetime(ms: 1_000)))))
         try world.run(.people(.relate(pair: pair, by: ann, peer: bob, .block(true))))

@@ -31,7 +31,7 @@ import Testing
         profile.changedMs = stamp
         var time = StampRow()
         for ms in [stamp, stamp - 1_000_000] {
-            time = time.after(CommandBatch(stampMs: ms, level: .discreet, commands: []))
+            time = time.after(CommandBatch(stampMs: ms, level: .second, commands: []))
         }
         var reactions = ReactionsRow()
         for _ in 1...300 { reactions.change("❤️", isRemoved: false, at: 25) }

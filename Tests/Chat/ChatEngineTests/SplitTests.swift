@@ -240,10 +240,10 @@ import Testing
 
     @Test("A step that comes early, late or before level 3 changes nothing")
     func strayedSteps() throws {
-        var rows = Rows(level: .discreet)
+        var rows = Rows(level: .second)
         let split = Split(parent: 1, child: 2, slot: Slot(rawValue: 9))
         #expect(try rows.run(.split(.reserve, split)) == .refused(.olderNodes))
-        rows.level = .careful
+        rows.level = .third
         for step in [.reserve, .begin, .moveRows] as [Split.Step] {
             #expect(try rows.run(.split(.finish, split)).code == .conflict)
             #expect(try rows.run(.split(step, split)) == .done)

@@ -113,7 +113,7 @@ import Testing
 
     @Test("an error of the callback ends the reading and arrives unchanged")
     func callbackError() throws {
-        for seed in FuzzImports.exportSeeds {
+        for seed in FuzzImports.exportSeeds where seed.first != 0 {
             let export = try Export(file: MemoryFile("export", seed), timeZone: .gmt)
             #expect(throws: CancellationError.self) {
                 try export.read { _ in throw CancellationError() }

@@ -66,7 +66,7 @@ private struct FakeNode {
 
     func changes(since: FeedPosition, after last: ConversationID?, max: Int) -> FeedChanges {
         let changed = lastPositions.indices.dropFirst(last.map { Int($0.low) + 1 } ?? 0)
-            .filter { lastPositions[$0] > since.number }
+            .filter { lastPositions[$0] > since.sum }
         let isComplete = changed.count <= max
         let views = changed.prefix(max).map { number in
             let mark = MarkView(user: Make.bob, delivered: reads[number], read: reads[number])
@@ -388,7 +388,7 @@ private struct RandomRun {
 
     private mutating func checkPong(_ feed: FeedPosition) {
         pongCount += 1
-        for change in node.history where change.position <= feed.number {
+        for change in node.history where change.position <= feed.sum {
             let number = change.conversation
             if client.announced[number] < change.head {
                 violations.append("pong \(feed): \(number) knows \(client.announced[number])")
@@ -399,4 +399,9 @@ private struct RandomRun {
         }
         if client.pendingFeed == nil, feed != .start { client.feed = feed }
     }
+}
+
+extension FeedPosition {
+    /// A number that grows with every change.
+    fileprivate var sum: UInt64 { turns.reduce(0) { $0 + ($1 ?? 0) } }
 }

@@ -58,6 +58,17 @@ import Testing
         }
     }
 
+    @Test("A node of a release before the last is told to upgrade with all nodes stopped")
+    func oldLevel() {
+        var (own, old) = (hello(1), hello())
+        (own.levelMin, old.level) = (4, 3)
+        let advice = PeerRules.versionRefusal
+        #expect(PeerRules.refusal(of: old, own: own, isListed: true, live: nil) == advice)
+        #expect(PeerRules.refusal(ofAnswer: old, own: own, expected: 2) == advice)
+        old.level = 4
+        #expect(PeerRules.refusal(of: old, own: own, isListed: true, live: nil) == nil)
+    }
+
     @Test("Another version and a damaged greeting are answered with a refusal")
     func unreadable() async throws {
         let node = try makeNode()

@@ -78,18 +78,17 @@ struct HealthTests {
         #expect(!ClusterHealth(own: 3, nodes: nodes, members: [1, 2, 3]).isFitToLead(2))
     }
 
-    @Test("Gossip carries the health, and is as released without it")
+    @Test("Gossip carries the health")
     func frames() throws {
         var gossip = Gossip(load: 0, isReady: true, groupsLed: 2, wallMs: 3, mapEpoch: 4)
-        #expect(PeerFrame.gossip(gossip).encoded() == [13, 0, 1, 2, 3, 4])
         gossip.health = health(reaching: 2, 3, disk: .hanging)
-        gossip.health?.missed = [4]
-        gossip.health?.lostVotes = [Health.LostVotes(shard: 7, nodes: [2, 3])]
+        gossip.health.missed = [4]
+        gossip.health.lostVotes = [Health.LostVotes(shard: 7, nodes: [2, 3])]
         gossip.backupDuty = .pending
         let bytes = PeerFrame.gossip(gossip).encoded()
         #expect(bytes == [13, 0, 1, 2, 3, 4, 2, 0, 1, 2, 2, 3, 1, 4, 1, 7, 2, 2, 3, 1])
         #expect(try PeerFrame.decode(bytes) == .gossip(gossip))
-        for count in 7..<bytes.count {
+        for count in 1..<bytes.count {
             #expect(throws: (any Error).self) { try PeerFrame.decode(Array(bytes[..<count])) }
         }
     }

@@ -39,17 +39,6 @@ struct WebSocketHandshakeTests {
         for key in bad { #expect(!WebSocketHandshake.isValidKey(key), "\(key)") }
     }
 
-    @Test(
-        "base64 encodes the RFC's examples",
-        arguments: [
-            ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg=="),
-            ("fooba", "Zm9vYmE="), ("foobar", "Zm9vYmFy"),
-        ])
-    func base64(plain: String, encoded: String) {
-        #expect(Base64.encode([UInt8](plain.utf8)) == encoded)
-        #expect(Base64.decodedCount(encoded) == plain.utf8.count)
-    }
-
     @Test("the first offer that this side speaks is chosen")
     func subprotocols() {
         let supported = ["magpie.v1.json", "magpie.v1.proto"]

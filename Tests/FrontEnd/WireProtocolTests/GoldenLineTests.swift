@@ -86,7 +86,7 @@ struct GoldenLineTests {
         #"{"conversation":"\#(c)","seq":"6","m":"5",\#(stamp),"settings":{"title":""}}"#,
         #"{"conversation":"\#(c)","seq":"7","m":"6",\#(stamp),"settings":{}}"#,
         #"""
-        {"conversation":"\#(c)","seq":"8","m":"7","cid":"\#(cid)",\#(stamp),"edit":{},\#
+        {"conversation":"\#(c)","seq":"8","m":"7","cid":"\#(cid)",\#(stamp),\#
         "reaction":{"target":"2","emoji":"❤️","remove":true}}
         """#,
         #"""
@@ -94,7 +94,7 @@ struct GoldenLineTests {
         "text":"hi","reactions":[{"emoji":"❤️","count":300,"mine":true}],"revision":"9"}}
         """#,
         #"""
-        {"conversation":"\#(c)","seq":"10","m":"9","cid":"\#(cid)",\#(stamp),"edit":{},\#
+        {"conversation":"\#(c)","seq":"10","m":"9","cid":"\#(cid)",\#(stamp),\#
         "pin":{"target":"2","remove":true}}
         """#,
         #"{"conversation":"\#(c)","seq":"11","m":"10",\#(stamp),"settings":{"open":true}}"#,
@@ -117,7 +117,7 @@ struct GoldenLineTests {
             "members":100000,"mediaPerMessage":20,"frameBytes":65536}}}
             """#,
             #"""
-            {"ready":{"user":"\#(u)","device":"\#(d)","epoch":"1","feed":"12",\#
+            {"ready":{"user":"\#(u)","device":"\#(d)","epoch":"1",\#
             "changed":[\#(changed)],"complete":false,"position":"b.1"}}
             """#,
             #"{"changed":{"changed":[\#(changed)],"complete":true}}"#,
@@ -144,7 +144,7 @@ struct GoldenLineTests {
             #"""
             {"results":{"atLeast":0,"partial":false,"indexing":true,"sealedNotSearched":true}}
             """#,
-            #"{"pong":{"serverTimeMs":"1","feed":"0"}}"#,
+            #"{"pong":{"serverTimeMs":"1"}}"#,
             #"{"done":{}}"#,
             #"{"error":{"code":"rate_limited","detail":"slow down","retryAfterMs":"900"}}"#,
             #"{"error":{"code":"conflict","detail":"cid: used for another message"}}"#,

@@ -83,7 +83,7 @@ class Curious:
         )
         self.ask({"ping": {}})
         again = self.person.connect()
-        resume = {"epoch": "1", "feed": "0", "have": {room: "1"}}
+        resume = {"epoch": "1", "have": {room: "1"}}
         again.close()
         fresh = LiveSocket(self.person.site, self.person.token, resume)
         self.told += json.dumps(fresh.ask({"ping": {}})) + fresh.all_told

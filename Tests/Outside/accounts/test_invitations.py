@@ -22,7 +22,7 @@ def codes(caller: Caller) -> list[str]:
 
 
 def test_an_open_server_says_so(site: Site) -> None:
-    """Also in the field that older clients read."""
+    """Also in the field that all clients read."""
     assert site.register().status == 201
     assert site.call("GET", "/v1/registration").json() == {"open": True, "mode": "open"}
 

@@ -233,7 +233,7 @@ class Run:
         """True when every promise held."""
         tasks, has_held = [], False
         try:
-            await self.cluster.open(is_old=bool(self.options.upgrade_from))
+            await self.cluster.open()
             tasks.append(asyncio.create_task(self.supervise()))
             await self.whole("the start")
             if self.zones:

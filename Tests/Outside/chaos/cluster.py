@@ -69,16 +69,14 @@ class Node:
     def url(self):
         return self.network.url(self.number)
 
-    def configure(self, is_old=False):
-        """Writes its settings; releases up to 9e9c359 know no `tls`."""
+    def configure(self):
+        """Writes its settings."""
         members = [{"number": n, "peer": self.network.peer(n), "url": self.network.url(n)} for n in NODES]
         settings = {}
         if isinstance(self.network, ZoneNetwork):
             settings["heartbeat"] = 3
             members = [member | {"zone": f"zone-{member['number']}"} for member in members]
-        cluster = {"name": "chaos", "number": self.number, "nodes": members}
-        if not is_old:
-            cluster["tls"] = False
+        cluster = {"name": "chaos", "number": self.number, "nodes": members, "tls": False}
         if listen := self.network.peer_listen(self.number):
             cluster["peerListen"] = listen
         self.config.write_text(json.dumps({
@@ -171,10 +169,10 @@ class Cluster:
         self.small = self.nodes[small_disk - 1] if small_disk else None
         self.directory = directory
 
-    async def open(self, is_old=False):
+    async def open(self):
         await self.network.open()
         for node in self.nodes:
-            node.configure(is_old)
+            node.configure()
             node.data.mkdir()
         if self.small:
             image = self.directory / "disk.img"
@@ -190,7 +188,6 @@ class Cluster:
         """All nodes are stopped: from now on they are this program."""
         for node in self.nodes:
             node.binary = binary
-            node.configure()
             node.start()
 
     async def close(self, is_kept):

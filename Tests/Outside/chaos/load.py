@@ -385,7 +385,7 @@ class Listener:
         self.load, self.history, self.node, self.user = load, load.history, node, user
         self.have = {c: load.history.base[c] for c in load.conversations}
         self.behind = {}  # conversation → a head that was spoken of and not shown
-        self.epoch = self.feed = None
+        self.epoch = self.position = None
         self.error = None
 
     async def run(self):
@@ -393,7 +393,7 @@ class Listener:
             await asyncio.sleep(0.3)
             resume = None
             if self.epoch is not None:
-                resume = {"epoch": self.epoch, "feed": self.feed, "have": self.have}
+                resume = {"epoch": self.epoch, "position": self.position, "have": self.have}
             try:
                 link, ready = await Link.open(self.load.urls[self.node], self.node, self.user.token, resume, self.take)
             except Gone:
@@ -403,7 +403,7 @@ class Listener:
             self.heads(ready.get("changed", []))
             is_complete = ready.get("complete", False)
             if is_complete:
-                self.feed = ready.get("feed")
+                self.position = ready.get("position")
             try:
                 while True:
                     await asyncio.sleep(0.5)
@@ -411,10 +411,10 @@ class Listener:
                         raise self.error
                     for conversation in [c for c, head in self.behind.items() if head > self.have[c]]:
                         await self.pull(link, conversation)
-                    pong = await link.ask({"ping": {"feed": self.feed} if self.feed else {}})
+                    pong = await link.ask({"ping": {}})
                     if "pong" not in pong:
                         raise Gone(str(pong)[:80])
-                    self.feed = pong["pong"].get("feed", self.feed)
+                    self.position = pong["pong"].get("position", self.position)
             except Gone:
                 pass
             finally:

@@ -167,7 +167,7 @@ def test_a_removed_node_neither_connects_nor_lets_another_in(joiners):
     wait_until(lambda: numbers(first) == [1, 2, 3], "node 4 is gone", 60)
     fourth.start()
     await_log(fourth, "was removed from the cluster")
-    assert "recover" not in admin(fourth, "status")
+    assert "recover" not in fourth.admin("status").stdout
     stranger = joiners.machine(5)
     stranger.refusal(command)
     assert "not the node that made" in stranger.refusal([command[0], first.peer, command[2]])

@@ -100,7 +100,7 @@ def test_newcomers_get_no_vote_while_a_voter_has_not_heard_of_them(joiners):
         node.kill()
     third.start()
     wait_until(lambda: "no majority" in third.admin("status").stdout, "node 3 tells what it lacks")
-    assert "recover" not in admin(third, "status") + admin(third, "plan")
+    assert "recover" not in third.admin("status").stdout + admin(third, "plan")
 
     first.restart()
     second.restart()

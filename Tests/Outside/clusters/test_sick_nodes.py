@@ -45,7 +45,7 @@ def test_a_hanging_disk_costs_only_its_node(zones):
     disks[sick.number - 1].hangs.touch()
     with meanwhile(lambda: send(chat, next(n for n in others if n.number in shard["voters"]))):
         wait_until(lambda: not is_ready(sick), "the node is not ready")
-        wait_until(lambda: "disk hangs" in admin(others[0], "status"), "the others know why")
+        wait_until(lambda: "disk hangs" in others[0].admin("status").stdout, "the others know why")
         for node in others:
             send(chat, node)
             assert try_to_send(chat, node) == 201
@@ -102,7 +102,8 @@ def test_leaders_leave_a_broken_link(zones):
             send(chat, node)
             assert is_ready(node) and "not ready, clients" not in node.log.read_text()
         wait_until(
-            lambda: "Node 1 cannot reach node 2" in admin(nodes[2], "status"), "the pair is named"
+            lambda: "Node 1 cannot reach node 2" in nodes[2].admin("status").stdout,
+            "the pair is named",
         )
         assert nodes[0].metric("magpie_links_broken") == [1]
         admin(nodes[2], "status", "--check", status=1)
@@ -122,10 +123,10 @@ def test_users_are_sent_past_a_full_disk(zones):
         return any(str(nodes[2].port) in user.get("/v1/me")["websocketUrl"] for user in users)
 
     disk.is_full.touch()
-    wait_until(lambda: "disk full" in admin(nodes[0], "status"), "status shows the disk")
+    wait_until(lambda: "disk full" in nodes[0].admin("status").stdout, "status shows the disk")
     assert not is_home()
     disk.is_full.unlink()
-    wait_until(lambda: "disk full" not in admin(nodes[0], "status"), "the disk has room", 60)
+    wait_until(lambda: "disk full" not in nodes[0].admin("status").stdout, "the disk has room", 60)
 
 
 @pytest.mark.slow

@@ -114,7 +114,7 @@ def test_lost_votes_are_named_with_the_remedy(outage):
         shutil.rmtree(node.data)
         node.start()
     votes = f"Its votes on the nodes {lost[0].number}, {lost[1].number} are lost"
-    wait_until(lambda: votes in admin(asked, "status"), "status names the votes", 90)
+    wait_until(lambda: votes in asked.admin("status").stdout, "status names the votes", 90)
     for command in ("status", "server", "plan"):
         said = " ".join(admin(asked, command).split())
         assert votes in said and "magpie recover" in said, said

@@ -16,7 +16,7 @@ from test_spread_rows import spread
 
 def states(node):
     """The column "state" of `magpie admin status`, by node."""
-    rows = re.findall(r"(?m)^(\d+) +(\D+?) +\d+ +\d+ % ", admin(node, "status"))
+    rows = re.findall(r"(?m)^(\d+) +(\D+?) +\d+ +\d+ % ", node.admin("status").stdout)
     return {int(number): state for number, state in rows}
 
 
@@ -82,7 +82,7 @@ def survivor(zones):
 
 def test_status_does_not_say_that_a_node_without_majority_is_starting(survivor):
     await_states(survivor, {1: "cut off"})
-    said = admin(survivor, "status")
+    said = survivor.admin("status").stdout
     assert ", not ready" in said.splitlines()[0] and "starting" not in said, said
 
 

@@ -4,6 +4,7 @@ It needs the program of 69bca017, which `Tools/build-released 69bca017` builds.
 """
 
 import json
+import os
 import subprocess
 import time
 from collections.abc import Iterator
@@ -24,12 +25,12 @@ from rooms import Member
 from servers import BINARIES, wait_until
 from swift_user import SwiftUser
 from tabs import Tabs, is_listed
-from test_zones import BUILDS
 from zones import meanwhile, send
 
+BUILDS = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "magpie")
 # Tools/build-released names its folders by seven digits.
 RELEASED = BUILDS / "69bca01/.build/release/magpie"
-# Nodes propose these only beside releases before 0.4.0, or for the data of those.
+# Only old logs and the migrations of old data have these.
 OBSOLETE = {
     "createAccount",
     "setLastSeen",

@@ -1,8 +1,4 @@
-"""Zones, standbys and partitioned presence, with the commands of docs/operate/growing.md.
-
-The upgrade needs the program of 35c5ef4. `Tools/build-released 35c5ef4` builds it, or
-MAGPIE_RELEASED_BIN names its folder.
-"""
+"""Zones, standbys and partitioned presence, with the commands of docs/operate/growing.md."""
 
 import json
 import os
@@ -20,8 +16,6 @@ from rooms import Member
 from servers import BINARIES, Program, await_acquainted, free_port, wait_until
 from zones import PATIENCE_SECONDS, ZoneNode, Zones, meanwhile, send
 
-BUILDS = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "magpie")
-RELEASED = Path(os.environ.get("MAGPIE_RELEASED_BIN", BUILDS / "35c5ef4/.build/release"))
 PLACEMENT = ["placement", "set", "--survive", "zone", "--leader-region", "eu"]
 
 
@@ -315,40 +309,3 @@ def test_no_restart_shows_a_connected_user_as_offline(
 
     for node in nodes:
         restart(node)
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(not (RELEASED / "magpie").exists(), reason=f"35c5ef4 is not in {RELEASED}")
-def test_a_cluster_of_35c5ef4_upgrades_under_load_and_takes_zones(zones: Zones) -> None:
-    """Node by node. It then survives the loss of a zone."""
-    first, second, third = nodes = [zones.enlist(number) for number in (1, 2, 3)]
-    for node in nodes:
-        node.program = RELEASED / "magpie"
-    zones.start()
-    chat = Chat(first.site)
-    check(chat, nodes)
-
-    def upgrade(node: ZoneNode) -> None:
-        one, other = (each for each in nodes if each is not node)
-        with meanwhile(lambda: send(chat, one)), meanwhile(lambda: send(chat, other)):
-            node.stop()
-            node.program = BINARIES / "magpie"
-            zones.start()
-        check(chat, [one, other, node])
-
-    def label(node: ZoneNode) -> bool:
-        options = ["--node", str(node.number), "--region", "eu", "--zone", f"eu-{node.number}"]
-        return first.admin("label-node", *options).returncode == 0
-
-    upgrade(first)
-    upgrade(second)
-    assert not label(first), "a label was stored while node 3 ran the older release"
-    upgrade(third)
-    with meanwhile(lambda: send(chat, second)):
-        wait_until(lambda: label(first), "the nodes use the new release's rules")
-        assert label(second) and label(third)
-        admin(first, *PLACEMENT)
-        assert zones.settle() == [1, 2, 3]
-        assert "zone" in first.plan()["survives"]
-        first.kill()
-    check(chat, [second, third])

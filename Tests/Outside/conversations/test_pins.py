@@ -26,7 +26,7 @@ def test_direct(sites: list[Site]) -> None:
     assert [pin(ben, room, seq), pin(ben, room, seq)] == [204, 204]
     entry = live.hears("entry")
     assert entry["pin"] == {"target": str(seq)}
-    assert entry["edit"] == {}, "clients that know no pins find nothing to do"
+    assert "edit" not in entry
     frame = {"conversation": room, "target": str(seq), "cid": str(uuid.uuid4())}
     assert live.ask({"pin": frame})["sent"]["duplicate"] is True
     live.close()

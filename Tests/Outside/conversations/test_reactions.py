@@ -26,7 +26,7 @@ def test_reactions(sites: list[Site]) -> None:
     entry = live.hears("entry")
     live.close()
     assert entry["reaction"] == {"target": str(seq), "emoji": "❤️"}
-    assert entry["edit"] == {}, "clients that know no reactions find nothing to do"
+    assert "edit" not in entry
     assert ada.at(sites[2]).entry(room, seq)["message"]["reactions"] == [{"emoji": "❤️", "count": 1}]
     assert ben.entry(room, seq)["message"]["reactions"][0]["mine"] is True
     assert react(ben, room, seq, "❤️")["error"]["code"] == "conflict"

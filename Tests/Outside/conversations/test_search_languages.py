@@ -39,12 +39,12 @@ def test_other_forms_are_found(ada: Member, languages: str, text: str, queries: 
     assert hits(search(ada, f'"{queries[0]}"', room, languages=languages)) == []
 
 
-def test_a_suggestion_comes_only_with_languages(ada: Member) -> None:
-    """Released programs get the answer that they know."""
+def test_a_suggestion_needs_no_languages(ada: Member) -> None:
+    """Languages only choose the stemmers."""
     room = ada.group()
     ada.say(room, "The invoices are overdue")
     assert search(ada, "ovredue", room, languages="en")["suggestion"] == "overdue"
-    assert "suggestion" not in search(ada, "ovredue", room)
+    assert search(ada, "ovredue", room)["suggestion"] == "overdue"
 
 
 # The languages of which a search finds every form that Snowball joins, and those of which it finds

@@ -582,9 +582,9 @@ def test_a_node_drops_a_stalled_relay(own_node: Upstream, start_relay: StartRela
 def test_the_released_web_client_uses_a_relay(
     node: Upstream, start_relay: StartRelay, own_folder: Path, keep: Keep, tabs: Tabs
 ) -> None:
-    """The client of 0.3.0 signs in, reads, hears and writes."""
+    """The client of 0.5.0 signs in, reads, hears and writes."""
     relay, released, port = start_relay(node.url), own_folder / "released", free_port()
-    unpack_released_client(released)
+    unpack_released_client(released, "69bca017")
     places = {"files": released, "outage": own_folder / "no", "server": relay.site.url}
     keep(Nginx(own_folder / "nginx", PROXY.format(port=port, **places), port))
     ann, bob = Member(Site(f"http://127.0.0.1:{port}")), Member(node.site)

@@ -395,7 +395,7 @@ def test_config_check_finds_what_fails_every_backup(own_folder: Path) -> None:
         (good, "is valid"),
         (good | {"backupCredentialsFile": credentials}, "is valid"),
         ({"backups": "s3://bucket/chat"}, "backupPassphraseFile"),
-        (good | {"backupPassphraseFile": str(missing)}, f"{missing} is missing"),
+        (good | {"backupPassphraseFile": str(missing)}, f"{missing}: there is no such file"),
         ({"backupPassphraseFile": str(empty)}, f"{empty} is empty"),
         (good | {"backupCredentialsFile": str(empty)}, "AWS_ACCESS_KEY_ID"),
         (good | {"backups": "s3://bucket/chat?regoin=x"}, "an S3 address is"),

@@ -173,4 +173,4 @@ class Member(Person, Caller):
 
     def resume(self, **known: object) -> LiveSocket:
         """A live connection that goes on where an earlier one was."""
-        return LiveSocket(self.site, self.token, {"epoch": "1", "feed": "0", **known})
+        return LiveSocket(self.site, self.token, {"epoch": "1", **known})

@@ -3,19 +3,11 @@
 import base64
 import gzip
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
-from conftest import Keep
-from people import Site
-from playwright.sync_api import expect
-from proxies import Nginx
-from rooms import Member
-from servers import ROOT, free_port
-from tabs import Tabs, await_worker, enter, has_its_files, row
-from test_web_upgrade import PROXY, RENEW_THE_WORKER, unpack_released_client
+from servers import ROOT
 
 CLIENT = {
     "index.html": "<!doctype html>\n<pre>\n  kept\n</pre>\n",
@@ -95,29 +87,3 @@ def test_a_build_without_esbuild_names_the_remedy(own_folder: Path) -> None:
     """A plain `swift build` installs nothing."""
     done = embed(own_folder, CLIENT, {"PATH": str(own_folder)})
     assert done.returncode != 0 and "apt-get install esbuild" in done.stderr
-
-
-def test_an_open_page_of_0_4_0_reloads_when_it_imports_a_module(
-    site: Site, tabs: Tabs, own_folder: Path, keep: Keep
-) -> None:
-    """Its own modules are inside one file, so today's cannot share their state."""
-    released, port = own_folder / "released", free_port()
-    unpack_released_client(released, "2e0e595")
-    settings = PROXY.format(port=port, files=released, outage=own_folder / "no", server=site.url)
-    keep(Nginx(own_folder / "nginx", settings, port))
-    ada = Member(site)
-    ada.group(title="Garden")
-    page = tabs.open(f"http://127.0.0.1:{port}/")
-    enter(page, ada.name)
-    row(page, "Garden").click()
-    page.fill("#text", "Half a thought")
-    has_its_files(page)
-
-    shutil.rmtree(released)
-    page.evaluate(RENEW_THE_WORKER)
-    await_worker(page)
-    with page.expect_event("load"):
-        page.click("#me")
-    expect(page.locator("#text")).to_have_value("Half a thought")
-    page.click("#me")
-    expect(page.get_by_role("menuitem", name="Settings")).to_be_visible()

@@ -1,31 +1,23 @@
 """Keys that their owner has replaced open nothing that a browser writes afterwards."""
 
-from pathlib import Path
-
 import pytest
-from conftest import Keep
 from cores import Core
 from encrypting import (
     answer,
     message,
     open_conversation,
     open_settings,
-    phrase_of,
     replace_keys,
     secret_of,
     shown_phrase,
     type_two_words,
-    unlock,
 )
 from keyholders import IDENTITIES
 from people import Site
 from playwright.sync_api import Page, Route, expect
-from proxies import Nginx
 from screens import Screens
-from servers import Server, free_port
-from tabs import Tabs, confirm, enter, is_listed, press, write
+from tabs import Tabs, confirm, press, write
 from test_web_encryption import holders, says, sees_toast, unlocked
-from test_web_upgrade import PROXY, unpack_released_client
 
 
 def is_held_back(page: Page, text: str) -> None:
@@ -91,42 +83,3 @@ def test_new_keys_are_announced_only_once_the_server_has_confirmed_them(
     confirm(page)
     sees_toast(page, "You have new keys")
     assert len(ann.unlock(secret_of(phrase)).all_keys) == 2
-
-
-@pytest.mark.slow
-def test_a_released_page_is_stopped_too_and_talks_on(
-    server: Server, site: Site, tabs: Tabs, own_folder: Path, keep: Keep
-) -> None:
-    """Ann has the page of 0.4.0. Bob has today's, and his renewal does not arrive."""
-    tabs.expected.append("ERR_FAILED")
-    released, port = own_folder / "released", free_port()
-    unpack_released_client(released, "2e0e595")
-    settings = PROXY.format(port=port, files=released, outage=own_folder / "no", server=server.url)
-    keep(Nginx(own_folder / "nginx", settings, port))
-    ann, bob = holders(site, "Ann", "Bob")
-    room = ann.encrypted_group(bob, title="Garden")
-    old, new = tabs.open(f"http://127.0.0.1:{port}/"), unlocked(tabs, bob)
-    enter(old, ann.name)
-    is_listed(old)
-    unlock(old, phrase_of(ann.keys.secret))
-
-    def fail_renewal(route: Route) -> None:
-        route.abort() if route.request.method == "POST" else route.fallback()
-
-    def talk(hers: str, his: str) -> None:
-        for writer, reader, text in ((old, new, hers), (new, old, his)):
-            says(writer, text)
-            expect(message(reader, text)).to_be_visible()
-
-    for page in (old, new):
-        open_conversation(page, "Garden")
-    talk("Tulips", "Roses")
-    new.route("**/key-epochs", fail_renewal)
-    replace_keys(new)
-    open_conversation(new, "Garden")
-    is_held_back(old, "Not for the thief")
-    answer(old, "Bob's safety number changed.")
-    expect(message(new, "Not for the thief")).to_be_visible()
-    new.unroute("**/key-epochs")
-    talk("Lilies", "Asters")
-    assert bob.texts(room) == ["Tulips", "Roses"]

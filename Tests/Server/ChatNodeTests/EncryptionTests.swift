@@ -85,20 +85,6 @@ import Testing
         world.stop()
     }
 
-    /// Nodes of that level could not read such a command, so it must not even get into the log.
-    @Test func beforeLevel3TheNodeProposesNothing() throws {
-        let (world, ann, _) = try SimulatedNode.withAnnAndBob(seed: 4) {
-            $0.newestLevel = .discreet
-        }
-        let room = try world.group(of: [], by: ann)
-        #expect(add(1, by: ann, to: world) == .olderNodes)
-        #expect(post(keyEpoch(in: room, by: ann), in: room, by: ann, to: world) == .unavailable)
-        let content = KnownKeys.content(under: KeyEpochRecord.noHash, cid: .init(high: 1, low: 1))
-        let sent = world.change(.send(content, to: .conversation(room), cid: 1), by: ann)
-        #expect(sent?.error == .olderNodes)
-        world.stop()
-    }
-
     @Test func aSearchSkipsEncryptedMessagesAndSaysSo() throws {
         let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 5)
         let room = try world.group(of: [], by: ann)

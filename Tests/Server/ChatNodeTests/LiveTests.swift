@@ -88,7 +88,7 @@ import Testing
             people.world.pass(.milliseconds(200))
             turns.append(
                 try #require(people.world.call { $0.ports.sockets.feedPosition(answer: $1) }).get()
-                    .number)
+                    .sum)
         }
         #expect(turns == (0..<5).map { turns[0] + $0 })
         #expect(people.inbox.bodies(2).count { if case .listed = $0 { true } else { false } } == 1)
@@ -96,7 +96,7 @@ import Testing
             $0.ports.sockets.changes(since: .start, after: nil, for: people.bob, answer: $1)
         }
         let changed = try #require(try? changes?.get())
-        #expect(changed.isComplete && changed.position.number == turns.last)
+        #expect(changed.isComplete && changed.position.sum == turns.last)
         #expect(changed.changed.first?.head == 5 && changed.changed.first?.unread == 5)
         people.world.stop()
     }
@@ -289,4 +289,9 @@ import Testing
         #expect((try? second?.get()) == nil)
         world.stop()
     }
+}
+
+extension FeedPosition {
+    /// A number that grows with every change.
+    fileprivate var sum: UInt64 { turns.reduce(0) { $0 + ($1 ?? 0) } }
 }

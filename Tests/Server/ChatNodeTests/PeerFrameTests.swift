@@ -52,7 +52,7 @@ struct PeerFrameTests {
             .node(.views(request: 3, [.init(user: user, state: .away, lastSeenMs: 5)]))
         ),
         (
-            "streamed chunk: behind 0c",
+            "chunk: behind 0c",
             .store(
                 .snapshotChunk(
                     SnapshotChunk(
@@ -60,7 +60,7 @@ struct PeerFrameTests {
                         keyspace: 4, range: 1, isFinished: true, rows: [], previousKey: [0x0C])))
         ),
         (
-            "streamed chunk: with the newborn child 3",
+            "chunk: with the newborn child 3",
             .store(
                 .snapshotChunk(
                     SnapshotChunk(
@@ -213,7 +213,9 @@ struct PeerFrameTests {
         for sample in Self.samples {
             #expect(try AnyFrame.decode(sample.frame.encoded()) == sample.frame, "\(sample.name)")
         }
-        #expect(Set(Self.samples.map { $0.frame.encoded()[0] }) == Set(1...19).union([38]))
+        #expect(
+            Set(Self.samples.map { $0.frame.encoded()[0] })
+                == Set(1...19).subtracting([9]).union([38]))
     }
 
     @Test("A shorter frame throws, unless it ends between two messages; so does a longer one")

@@ -103,22 +103,6 @@ import Testing
         world.stop()
     }
 
-    @Test("An identity that is stored beside older nodes is not called refused")
-    func identity() throws {
-        let cluster = SimulatedCluster(seed: 5)
-        cluster.configure = { $0.newestLevel = .careful }
-        for number in cluster.numbers { cluster.start(number) }
-        try #require(cluster.runUntilReady())
-        cluster.pass(seconds: 5)
-        let ada = try cluster.register("ada").identity
-        func add(_ version: UInt8) -> ErrorCode? {
-            let new = KnownKeys.identity(version: version)
-            return cluster.call(1) { $0.ports.identities.add(new, by: ada, answer: $1) }?.error?
-                .code
-        }
-        #expect([add(1), add(2), add(2)] == [nil, .noQuorum, .unavailable])
-    }
-
     /// The first time, the node gives up its ballast. The second time, no room is left.
     private func fillDisk(of world: SimulatedNode) {
         world.pass(.seconds(5))

@@ -215,12 +215,4 @@ struct AdminAnswerTests {
             ServerStatus(figures, forOperator: false),
             is: Self.statusJSON.replacing(/127\.0\.0\.1:908./, with: ""))
     }
-
-    @Test("The command reads the status of 0.2.0, which has no media")
-    func olderStatus() throws {
-        let text = Self.statusJSON.replacing(#""media":\#(Self.mediaJSON),"#, with: "")
-        let status = try decode(ServerStatus.self, text)
-        #expect(status.media == nil)
-        #expect(status.shards?.map(\.leader) == [nil, 1])
-    }
 }

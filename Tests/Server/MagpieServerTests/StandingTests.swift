@@ -26,7 +26,7 @@ import Testing
                 other.pass(atMs: nowMs, isDescribed: true)
             }
             if own.isLost { return count }
-            own = Standing(stored: own.stored(withNotes: true))
+            own = Standing(stored: own.stored)
         }
         return nil
     }
@@ -78,12 +78,11 @@ import Testing
         #expect(standing == passed(atMs: 3))
     }
 
-    @Test("Tokens are stored with notes, or as 0.3.0 stores them")
+    @Test("Tokens are stored with notes, and read also without")
     func storedForms() {
         let standing = passed(atMs: 7)
-        #expect(standing.stored(withNotes: true) == "* 1 7 0 12345678a b")
+        #expect(standing.stored == "* 1 7 0 12345678a b")
         #expect(Standing(stored: "* 1 7 0 12345678a b") == standing)
-        #expect(standing.stored(withNotes: false) == "12345678a b")
         for old in ["", "12345678* 1 7 0 a"] { #expect(Standing(stored: old).token == old) }
     }
 }

@@ -25,40 +25,21 @@ struct CompressionTests {
         }
     }
 
-    @Test("zstd comes only once it is allowed, and only to the lowest level")
-    func lastLevel() throws {
-        let stage = try TreeStage(seed: 1, Harness.manualOptions)
+    @Test("zstd comes only to the lowest level that has tables")
+    func lowestLevel() throws {
+        var options = Harness.manualOptions
+        options.allowsZstd = true
+        let stage = try TreeStage(seed: 1, options)
         defer { stage.tree.close() }
         write(stage, conversation: 1)
+        #expect(try encodings(stage) == [[.fields]])
         write(stage, conversation: 1)
         stage.sink(Harness.messages)
-        #expect(try encodings(stage) == [[.lz4]])
-
-        stage.tree.allowZstd()
         write(stage, conversation: 2)
-        #expect(try encodings(stage) == [[.lz4], [.lz4]])
+        #expect(try encodings(stage) == [[.lz4], [.fields]])
         // Nothing meets the new table down there, yet it is not moved as it is.
         stage.sink(Harness.messages)
-        #expect(try encodings(stage) == [[.lz4], [.fields]])
-
-        write(stage, conversation: 1)
-        stage.sink(Harness.messages)
         #expect(try encodings(stage) == [[.fields], [.fields]])
-        #expect(try stage.difference() == nil)
-    }
-
-    @Test("A flush uses zstd while level 0 is the lowest, from the cut on that allows it")
-    func levelZero() throws {
-        let stage = try TreeStage(seed: 1, Harness.manualOptions)
-        defer { stage.tree.close() }
-        stage.tree.allowZstd(from: 41)
-        write(stage, conversation: 1)
-        #expect(try encodings(stage) == [[.lz4]])
-        #expect(!stage.tree.store.usesZstd)
-
-        write(stage, conversation: 2)
-        #expect(try encodings(stage) == [[.fields], [.lz4]])
-        #expect(stage.tree.store.usesZstd)
         #expect(try stage.difference() == nil)
     }
 }

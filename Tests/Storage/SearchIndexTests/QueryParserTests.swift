@@ -86,7 +86,7 @@ struct QueryParserTests {
 
     @Test("words become words, several in one become a phrase, the last a prefix")
     func compiles() {
-        func compile(_ text: String) -> SearchExpression { Self.meaning(text).expression }
+        func compile(_ text: String) -> SearchExpression { Self.meaning(text).expression.asTyped }
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         #expect(compile("") == .all([]))
         #expect(compile("--- !") == .all([.any([])]))

@@ -48,6 +48,15 @@ import Testing
         #expect(findings("    " + line + "\n").count == 1)
     }
 
+    @Test(
+        "Only one folder compares with old levels",
+        arguments: ["level >= .third", "a.level() == .first", "ShardLevel.second"])
+    func oldLevels(code: String) {
+        #expect(findings("let a = \(code)\n").count == 1)
+        #expect(findings("let a = \(code)\n", path: House.oldData + "/A.swift").isEmpty)
+        #expect(findings("let a = level < .newest\n").isEmpty)
+    }
+
     @Test("Unchecked code needs a reason on the line above")
     func reasons() {
         let bare = "final class A: @unchecked Sendable {}\n"

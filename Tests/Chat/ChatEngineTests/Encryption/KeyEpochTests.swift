@@ -42,7 +42,7 @@ import Testing
 
     @Test mutating func nothingOfEncryptionIsAppliedBeforeLevel3() throws {
         var older = World()
-        older.level = .discreet
+        older.level = .second
         let group = try older.group([ann, bob])
         let refused = CommandResult.refused(.olderNodes)
         #expect(try older.run(older.keyEpoch(in: group, by: ann)) == refused)

@@ -13,13 +13,13 @@ import Testing
     @Test(arguments: 1...4 as ClosedRange<UInt64>)
     mutating func countsAreThoseOfAScan(seed: UInt64) throws {
         random = SplitMix64(seed: seed)
-        world.level = .discreet
+        world.level = .second
         let groups = try [1, 2].map { try world.group(Array(users.prefix(4)), number: $0) }
         let hour = Retention(text: Lifetime(ms: 3_600_000))
         try world.run(.retention(groups[0], .choose(by: users[0], hour)))
         var (isIndexed, found) = (false, 0)
         for step in 0..<500 {
-            if step == 100 { world.level = .careful }
+            if step == 100 { world.level = .third }
             try change(groups[number(0...1)])
             if step > 100, !isIndexed, step % 15 == 0 {
                 // A leader's commands are applied some time after it has read the rows.

@@ -76,7 +76,7 @@ import Testing
 
     @Test mutating func mentionsOfAnEarlierLevelAreIndexedInSteps() throws {
         world = World()
-        world.level = .discreet
+        world.level = .second
         _ = try world.group([ann, bob])
         let question = try world.write(by: ann, to: group)
         let read = try world.write(by: bob, to: group, naming: [ann])
@@ -88,7 +88,7 @@ import Testing
         }
         _ = try world.run(replies)
         #expect(try count(of: ann) == 0)
-        world.level = .careful
+        world.level = .third
         let position = try world.ask.feedPosition()
         while try world.searchEarlierMentions() {}
         #expect(try count(of: ann) == 2_100)

@@ -26,7 +26,7 @@ import Testing
 
     init() throws {
         world.nowMs = 1_000 * Self.minute
-        world.level = .discreet
+        world.level = .second
         group = try world.group([writer, reader])
     }
 
@@ -88,7 +88,7 @@ import Testing
                 author: author, atMs: world.nowMs - (1 + number(500)) * Self.minute,
                 content: content())
             messages.append(message)
-            let isNews = world.level < .careful && author.user != reader
+            let isNews = world.level < .third && author.user != reader
             note(message.content, at: seq, sentMs: message.atMs, isNews: isNews)
         }
         try #require(try world.run(.imported(group, .messages(messages))) == .done)

@@ -12,7 +12,7 @@ import Testing
         var (snapshots, positions) = ([story.follower], [FeedPosition.start])
         var passedOver = 0
         for round in 0..<600 {
-            story.level = round < 40 ? .first : round < 200 ? .discreet : .careful
+            story.level = round < 40 ? .first : round < 200 ? .second : .third
             try story.lead()
             story.follow()
             snapshots = snapshots.suffix(3) + [story.follower]

@@ -10,7 +10,7 @@ import Testing
 
     init() throws {
         world = World()
-        world.level = .discreet
+        world.level = .second
         _ = try world.run((1...4).map { .createAccount(Make.account($0)) })
         group = try world.group(users)
     }
@@ -36,22 +36,22 @@ import Testing
         let commands = [erase] + people.map(Command.people)
         #expect(
             try world.run(commands).map(\.code) == [.notFound] + people.map { _ in .unavailable })
-        world.level = .careful
+        world.level = .third
         #expect(try world.run(commands).allSatisfy { $0.code == nil })
     }
 
-    @Test("An admin inherits first from level 3 on", arguments: [ShardLevel.discreet, .careful])
+    @Test("An admin inherits first from level 3 on", arguments: [ShardLevel.second, .third])
     mutating func adminsFirst(level: ShardLevel) throws {
         world.level = level
         try world.run(
             .changeMembers(conversation: group, by: users[0], users: [users[3]], role: .admin))
         try world.run(leave(users[0]))
-        #expect(try owners() == [level == .careful ? "user4" : "user2"])
+        #expect(try owners() == [level == .third ? "user4" : "user2"])
     }
 
     @Test("An heir who leaves between the look-up and the command is passed over")
     mutating func lateHeir() throws {
-        world.level = .careful
+        world.level = .third
         try world.change(users[2], .setDisabled(true))
         let heirs = try world.ask.heirs(of: users[0], in: group)
         try world.run(leave(users[1]))

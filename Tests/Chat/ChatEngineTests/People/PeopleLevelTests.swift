@@ -28,16 +28,16 @@ import Testing
         let before = world.rows
         #expect(try world.run(commands).allSatisfy { $0 == .refused(.olderNodes) })
         #expect(world.rows == before)
-        world.level = .discreet
+        world.level = .second
         #expect(try world.run(commands).allSatisfy { $0 == .done })
     }
 
     @Test("An answered offer needs level 4, and shares a byte with the operator's right")
     mutating func offer() throws {
         let answer = Command.people(.account(users[0], .setEncryptionOffered(true)))
-        world.level = .careful
+        world.level = .third
         #expect(try world.run(answer) == .refused(.olderNodes))
-        world.level = .sturdy
+        world.level = .previous
         #expect(try world.run(answer) == .done)
         for isOperator in [true, false] {
             try world.change(users[0], .setOperator(isOperator))
@@ -54,9 +54,9 @@ import Testing
             .people(.account(users[0], .setRestricted(true))),
             .people(.admit(Make.account(9), restricted)),
         ]
-        world.level = .sturdy
+        world.level = .previous
         #expect(try world.run(commands).allSatisfy { $0 == .refused(.olderNodes) })
-        world.level = .safe
+        world.level = .newest
         #expect(try world.run(commands).allSatisfy { $0 == .done })
         #expect(try world.change(users[0], .setOperator(true)).code == .conflict)
         try world.change(users[0], .setRestricted(false))
@@ -69,7 +69,7 @@ import Testing
     @Test("Earlier accounts enter the directory part by part, but deleted ones do not")
     mutating func listed() throws {
         #expect(try world.ask.accounts(Listing()).items == [])
-        world.level = .discreet
+        world.level = .second
         try world.change(users[0], .delete(erasesMessages: false))
         try world.run(.updateProfile(user: users[1], change: ProfileChange(displayName: "Some")))
         let slots = Slot(rawValue: 0)...Slot(rawValue: .max)

@@ -94,7 +94,7 @@ import Testing
     @Test("The rules of release 0.4.0 know no second factor")
     func earlierLevel() throws {
         var old = World()
-        old.level = .careful
+        old.level = .third
         try old.run(.createAccount(Make.account(1)))
         let commands: [PeopleCommand] = [
             .secondFactor(user, .remove), .server(.requireSecondFactor(.all)),

@@ -18,7 +18,7 @@ import Testing
     mutating func level() throws {
         // A level never falls, so this needs a world that has not seen the newest.
         world = World()
-        world.level = .sturdy
+        world.level = .previous
         _ = try world.run([1, 2].map { .createAccount(Make.account($0)) })
         try world.change(ada, .setOperator(true))
         let bot = try world.bot(3)
@@ -45,9 +45,9 @@ import Testing
 
     @Test("Any operator, but no member, may have seen the token of a bot from before level 5")
     mutating func olderBots() throws {
-        world.level = .sturdy
+        world.level = .previous
         let (old, renewed) = (try world.bot(3), try world.bot(4))
-        world.level = .safe
+        world.level = .newest
         try world.run(.program(.asked(by: .server, .renewToken(renewed, Make.device(5)))))
         try world.change(bea, .setDisabled(true))
         try world.doChores(of: bea)

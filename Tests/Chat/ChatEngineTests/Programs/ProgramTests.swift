@@ -28,7 +28,7 @@ extension World {
     @Test("Below level 3 there are no programs")
     func level() throws {
         var world = World()
-        world.level = .discreet
+        world.level = .second
         let group = try world.group([ada])
         let admit = Command.program(.admitBot(Make.account(3), BotSettings()))
         #expect(try world.run(admit) == .refused(.olderNodes))

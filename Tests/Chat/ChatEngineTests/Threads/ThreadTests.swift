@@ -228,7 +228,7 @@ import Testing
     @Test("Below level 4, nothing that came with threads is applied")
     func olderNodes() throws {
         var world = World()
-        world.level = .careful
+        world.level = .third
         let group = try world.group([ann, ben])
         let root = try world.write(by: ann, to: group)
         let reply = MessageContent(text: "x", thread: ThreadLink(root: root))
@@ -244,7 +244,7 @@ import Testing
             .setRule(conversation: group, by: ann, .openPast),
             .people(.setOwn(group, ben, own)), .imported(Make.conversation(9), .open(open)),
         ]
-        #expect(commands.allSatisfy { $0.needsThreads })
+        #expect(commands.allSatisfy { $0.level == .previous })
         #expect(try world.run(commands).allSatisfy { $0 == .refused(.olderNodes) })
     }
 }

@@ -72,7 +72,7 @@ final class FetchBench {
     private var sent: UInt64 = 0
 
     /// The sender begins with `messages` of `bytes` each.
-    init(seed: UInt64, messages: Int = 20, bytes: Int = 40, isStreamed: Bool = false) throws {
+    init(seed: UInt64, messages: Int = 20, bytes: Int = 40) throws {
         (sender, ann, bob) = try SimulatedNode.withAnnAndBob(seed: seed) { $0.dataShards = 1 }
         let running = sender.node
         let node = try #require(running)
@@ -94,7 +94,6 @@ final class FetchBench {
                 record.change { $0.said.append(frame) }
                 answers.pass { receiver.value?.take(frame, from: 1) }
             },
-            takesStream: { _ in isStreamed },
             failed: { _ in })
         fetcher = SnapshotFetcher(
             tree: store.tree, owners: node.store.owners, keyspaces: KeySchema.all,

@@ -229,14 +229,14 @@ import Testing
         #expect(owners.map.dataShards == [1, 3, 2, 4])
     }
 
-    @Test("Nothing is split before level 3, or beyond 128 shards", arguments: [false, true])
-    func limits(isOlder: Bool) throws {
+    @Test("Nothing is split beyond 128 shards")
+    func limits() throws {
         let alone = try SimulatedNode.started(seed: 1) {
-            if isOlder { $0.newestLevel = .discreet } else { $0.dataShards = 128 }
+            $0.dataShards = 128
         }
         let error = #expect(throws: ServiceError.self) {
             try alone.call { $0.splits.split(1, at: nil, answer: $1) }?.get()
         }
-        #expect(error?.detail.contains(isOlder ? "not every node" : "128 shards") == true)
+        #expect(error?.detail.contains("128 shards") == true)
     }
 }

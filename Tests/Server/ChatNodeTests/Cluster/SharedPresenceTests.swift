@@ -49,7 +49,7 @@ import Testing
             #expect(answer?.error == nil)
             cluster.pass(seconds: 3)
         }
-        let owners = PresenceRing(home.reports.clusterMap, level: .newest, own: 1).owners(
+        let owners = PresenceRing(home.reports.clusterMap, own: 1).owners(
             of: ann.user)
         #expect(Set(owners.map { $0 % 3 }).count == 3)
         let dead = try #require(owners.first { $0 != 1 })

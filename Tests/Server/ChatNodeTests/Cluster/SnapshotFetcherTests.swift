@@ -30,7 +30,7 @@ import Testing
 
     @Test("A stream runs ahead of the questions, and a lost chunk leaves no hole")
     func stream() throws {
-        let bench = try FetchBench(seed: 30, messages: 200, bytes: 16_000, isStreamed: true)
+        let bench = try FetchBench(seed: 30, messages: 200, bytes: 16_000)
         bench.offer()
         bench.run { bench.asked.contains { !$0.lastKey.isEmpty } }
         while !bench.isHere, !bench.hasGivenUp {

@@ -62,7 +62,9 @@ import Testing
 
     /// A server with a device that has signed in under level 4, and whose program is newer now.
     private func upgraded() throws -> (world: SimulatedNode, ann: Identity, token: String) {
-        let (world, ann, _) = try SimulatedNode.withAnnAndBob(seed: 63) { $0.newestLevel = .sturdy }
+        let (world, ann, _) = try SimulatedNode.withAnnAndBob(seed: 63) {
+            $0.newestLevel = .previous
+        }
         world.stop()
         world.configure = { _ in }
         try #require(world.boot())

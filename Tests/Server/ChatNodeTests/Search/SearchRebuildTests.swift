@@ -57,49 +57,6 @@ struct SearchRebuildTests {
         model.world.stop()
     }
 
-    @Test("An index of release 0.4.0 answers in full while it is renewed, also after a power cut")
-    func renewed() throws {
-        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 5)
-        for cid: UInt64 in 1...1_500 {
-            _ = world.send("wi-fi \(cid)", to: .user(bob.user), by: ann, cid: cid)
-        }
-        world.stop()
-        func versions(changingTo version: UInt32? = nil) throws -> Set<UInt32> {
-            try Set(
-                Self.indexFiles(world).filter { $0.hasSuffix("MANIFEST") }.map { path in
-                    var stored = try SearchManifestFormat.decode(
-                        #require(world.files.contents("/" + path)))
-                    guard let version else { return stored.tokens.tokenizer }
-                    stored.tokens.tokenizer = version
-                    let file = try world.files.open("/" + path, .readWrite)
-                    defer { file.close() }
-                    try file.write(
-                        SearchManifestFormat.encode(stored.manifest, tokens: stored.tokens), at: 0)
-                    try file.sync()
-                    return version
-                })
-        }
-        #expect(try versions(changingTo: 4) == [4])
-        var loose = SearchQuery(text: "wifi 1500")
-        loose.languages = ["en"]
-        for isCut in [true, false] {
-            #expect(world.boot())
-            #expect(try world.search(loose, for: bob).isIndexing)
-            for number in ["1 ", "700 ", "1500 "] {
-                let found = try world.search(SearchQuery(text: number), for: bob)
-                #expect(
-                    found.texts == ["wi-fi " + number.dropLast()] && !found.isIndexing,
-                    "\(isCut): \(found)")
-            }
-            if isCut { world.cutPower(seed: 5) }
-        }
-        world.pass(.seconds(5))
-        let found = try world.search(loose, for: bob)
-        #expect(found.hits.count == 1 && !found.isIndexing && !Self.isMadeAnew(world))
-        world.stop()
-        #expect(try versions() == [5])
-    }
-
     @Test("A power cut after a cut of the tree costs no rebuild", arguments: [8, 9] as [UInt64])
     func powerCut(seed: UInt64) throws {
         let model = try SearchModel(seed: seed)

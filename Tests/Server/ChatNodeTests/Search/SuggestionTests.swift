@@ -54,9 +54,9 @@ struct SuggestionTests {
             let found = try search(typed)
             #expect(found.hits.isEmpty && found.suggestion == suggested, "\(typed)")
             if let suggested { #expect(try !search(suggested).hits.isEmpty) }
-            #expect(try search(typed, []).suggestion == nil)
         }
         #expect(try search("overdue").suggestion == nil)
+        #expect(try search("ovredue ", []).suggestion == "overdue")
         node.stop()
     }
 

@@ -4,10 +4,21 @@
 func expression(_ query: String) -> SearchExpression {
     var compiler = QueryCompiler(
         senders: { _ in [] }, conversations: { _ in [] }, offset: 0, now: 1_700_000_000_000)
-    return compiler.meaning(of: query).expression
+    return compiler.meaning(of: query).expression.asTyped
 }
 
 extension SearchExpression {
+    /// Without the other forms and spellings, for which `FormsTests` has a scan of its own.
+    var asTyped: SearchExpression {
+        switch self {
+        case .forms(let forms): forms.isPrefix ? .prefix(forms.term) : .word(forms.term)
+        case .all(let parts): .all(parts.map(\.asTyped))
+        case .any(let parts): .any(parts.map(\.asTyped))
+        case .not(let inner): .not(inner.asTyped)
+        default: self
+        }
+    }
+
     /// True when `holds` is for one of the terms asked for: whether a beginning is, and the term.
     func asksFor(_ holds: (_ isPrefix: Bool, _ term: [UInt8]) -> Bool) -> Bool {
         switch self {

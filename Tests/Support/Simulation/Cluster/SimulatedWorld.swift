@@ -56,7 +56,7 @@ final class SimulatedWorld: @unchecked Sendable {
 
     init(_ options: SimulationOptions) {
         self.options = options
-        (isMixed, oldLevel) = (options.isMixed, options.oldLevel)
+        (isMixed, oldLevel) = (options.isMixed && options.oldLevel == nil, options.oldLevel)
         map = ShardMap(dataShards: options.dataShards)
         clock = SimulatedClock()
         scheduler = SimulatedScheduler(seed: options.seed, clock: clock)
