@@ -17,7 +17,7 @@ struct CostCommand: ParsableCommand {
 
             Examples:
               magpie-bench cost
-              magpie-bench cost --against "$(Tools/build-released 2e0e595)/magpie"
+              magpie-bench cost --against "$(Tools/build-released 69bca017)/magpie"
               magpie-bench cost --only lone --encoding json --profiles ./profiles
               callgrind_annotate profiles/1-lone-json.callgrind | swift demangle
             """)
