@@ -122,11 +122,6 @@ package struct HTTPAnswerEncoder: Sendable {
         return encode(wire)
     }
 
-    /// A member as changed by a PUT.
-    package func member(_ view: MemberView) -> [UInt8] {
-        encode(writer.member(view))
-    }
-
     /// A page of entries.
     package func page(_ page: PageView) -> [UInt8] {
         encode(writer.page(page))
