@@ -1,6 +1,7 @@
-import ChatEngine
 import ChatModel
 import Testing
+
+@testable import ChatEngine
 
 @Suite struct MemberTests {
     let users = Make.users(5)
@@ -105,6 +106,17 @@ import Testing
         let page = try #require(
             try world.ask.page(of: group, asker: users[2], anchor: .before(8), limit: 2))
         #expect(page.entries.map(\.seq) == [3, 4] && page.hasMoreBefore && page.hasMoreAfter)
+    }
+
+    @Test("A repair leaves a group closed that its last member has left")
+    func repairOfAbandonedGroup() throws {
+        var world = World()
+        let group = try world.group([users[0]])
+        #expect(try world.run(.setRule(conversation: group, by: users[0], .open(true))) == .done)
+        #expect(try world.run(change(group, by: 0, [0], nil)) == .done)
+        world.rows.put(.conversations, KeySchema.head(group), nil)
+        try world.mend(group)
+        #expect(try world.ask.view.head(group)?.isOpen == false)
     }
 
     @Test("An open history shows newcomers what was said since, and all see that it is open")

@@ -189,6 +189,8 @@ struct ConversationMending {
                     role: role, joinedSeq: entry.seq, floor: entry.seq, joinedM: entry.m)
             }
             members[user]?.left = MemberRow.LeftMark(seq: entry.seq, m: entry.m)
+            // A group closes when its last member goes, and no entry says so.
+            if told.isOpen { told.isOpen = members.values.contains { $0.left == nil } }
         case .role: members[user]?.role = role
         }
     }
