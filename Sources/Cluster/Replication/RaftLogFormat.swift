@@ -1,6 +1,6 @@
 package import Bytes
 package import RaftCore
-import RecordLog
+package import RecordLog
 
 /// The id of a Raft group: a shard's number.
 package typealias GroupID = UInt32
@@ -142,6 +142,17 @@ package enum RaftLogFormat {
         }
         try reader.expectEnd()
         return record
+    }
+
+    /// As ``decode(type:_:)``, for the record at `position`.
+    package static func decode(
+        type: UInt8, _ payload: UnsafeRawBufferPointer, at position: LogPosition
+    ) throws(LogError) -> Record {
+        do {
+            return try decode(type: type, payload)
+        } catch {
+            throw .rejected(position, "\(error)")
+        }
     }
 
     private static func readEntries(_ reader: inout ByteReader) throws(DecodeError) -> [Entry] {

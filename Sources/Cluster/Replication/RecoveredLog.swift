@@ -32,7 +32,7 @@ package struct RecoveredLog {
             fileSystem: fileSystem, directory: directory, options: options.log, lane: fileLane,
             segmentHeader: { writer.segmentHeader() },
             visit: { (position, type, payload) throws(LogError) in
-                try recovery.take(position, type: type, payload)
+                try recovery.apply(position, type: type, payload)
                 if type == RaftLogFormat.hardStateType || type == RecordFormat.segmentHeaderType {
                     writer.restate(recovery.states)
                 }

@@ -237,18 +237,12 @@ extension Replicator {
     private static func entries(
         of record: LogRecord, at position: LogPosition, _ range: ClosedRange<LogIndex>
     ) throws(LogError) -> [Entry] {
-        let decoded: RaftLogFormat.Record
-        do {
-            decoded = try record.payload.withUnsafeBytes { raw throws(DecodeError) in
-                try RaftLogFormat.decode(type: record.type, raw)
+        let decoded = try record.payload.withUnsafeBytes { raw in
+            Result { () throws(LogError) in
+                try RaftLogFormat.decode(type: record.type, raw, at: position)
             }
-        } catch {
-            throw .rejected(position, "\(error)")
-        }
-        switch decoded {
-        case .entries(_, _, let all), .copies(_, _, let all):
-            return all.filter { range.contains($0.index) }
-        case .hardState, .states, .reset: throw .rejected(position, "no entries")
-        }
+        }.get()
+        if decoded.run.isEmpty { throw .rejected(position, "no entries") }
+        return decoded.run.filter { range.contains($0.index) }
     }
 }

@@ -25,38 +25,41 @@ package struct SalvagedLog {
             guard error.isDamage else { throw error }
             damage = error
         }
-        var found: [GroupID: [LogIndex: Entry]] = [:]
+        var tails = starts.map(GroupTail.init)
         try LogSalvage.read(fileSystem, directory) { (position, type, payload) throws(LogError) in
-            switch try? RaftLogFormat.decode(type: type, payload) {
-            case .entries(let group, let replica, let run),
-                .copies(let group, let replica, let run):
-                guard starts.contains(where: { $0.replica == replica }) else { return }
-                // The child of a split has the replica id of its parent.
-                guard let start = starts.first(where: { $0.group == group }) else {
+            let whole = try RaftLogFormat.decode(type: type, payload, at: position)
+            for (group, replica, record) in whole.byGroup {
+                let own = starts.firstIndex { $0.group == group }
+                if let own, starts[own].replica == replica {
+                    Self.apply(record, at: position, to: &tails[own])
+                } else if own == nil, !record.run.isEmpty,
+                    starts.contains(where: { $0.replica == replica })
+                {
+                    // The child of a split has the replica id of its parent.
                     throw .rejected(position, "the manifest has no position of group \(group)")
                 }
-                for entry in run where start.replica == replica && entry.index > start.appliedIndex
-                {
-                    found[group, default: [:]][entry.index] = entry
-                }
-            case nil: throw .rejected(position, "it is of an unknown kind")
-            default: break
             }
         }
-        for start in starts { sort(found[start.group] ?? [:], of: start) }
+        for tail in tails {
+            let detached = tail.detached
+            entries[tail.start.group] = tail.joined
+            if !detached.isEmpty { doubtful[tail.start.group] = detached }
+        }
     }
 
-    private mutating func sort(_ found: [LogIndex: Entry], of start: GroupStart) {
-        var (next, term) = (start.appliedIndex + 1, start.appliedTerm)
-        // An entry of an older term than its predecessor's was cut off by a later leader.
-        for entry in found.values.sorted(by: { $0.index < $1.index }) where entry.term >= term {
-            term = entry.term
-            if entry.index == next {
-                entries[start.group, default: []].append(entry)
-                next += 1
-            } else {
-                doubtful[start.group, default: []].append(entry)
-            }
+    /// Applies a record, but lets it remove no entries whose successors may be lost.
+    private static func apply(
+        _ record: RaftLogFormat.Record, at position: LogPosition, to tail: inout GroupTail
+    ) {
+        switch record {
+        case .entries(let group, let replica, let run)
+        where tail.coverage.term(at: run[0].index) == run[0].term:
+            // A start has carried this record over, and the copies of the next may be damaged.
+            tail.apply(.copies(group, replica, run), at: position)
+        case .reset(_, _, let base) where base.index > tail.tables.index:
+            // The tables have lost that snapshot.
+            break
+        default: tail.apply(record, at: position)
         }
     }
 

@@ -27,6 +27,12 @@ package enum RecordFormat {
     /// The first record of a log segment.
     package static let segmentHeaderType: UInt8 = 255
 
+    /// The segment below which a record releases the log, if it is such a record.
+    package static func releasedFloor(type: UInt8, _ payload: UnsafeRawBufferPointer) -> UInt64? {
+        guard type == releaseType, payload.count == 8 else { return nil }
+        return UInt64(littleEndian: payload.loadUnaligned(as: UInt64.self))
+    }
+
     /// Bytes that a record with a payload of `count` bytes takes.
     package static func size(payload count: Int) -> Int {
         (headerBytes + count + alignment - 1) & ~(alignment - 1)

@@ -6,14 +6,14 @@ import Bytes
 /// a new segment last, after the records that it carries over are durable.
 ///
 /// Layout: docs/formats/record-log.md.
-struct SegmentHeader: Equatable {
+package struct SegmentHeader: Equatable {
     static let version: UInt32 = 1
     static let fixedBytes = 40
 
     var segment: UInt64
-    var previous: UInt64
-    var previousEnd: UInt64
-    var first: UInt64
+    package var previous: UInt64
+    package var previousEnd: UInt64
+    package var first: UInt64
 
     /// The payload, with the owner's bytes behind.
     func encode(owner: [UInt8]) -> [UInt8] {
@@ -28,7 +28,7 @@ struct SegmentHeader: Equatable {
 
 extension SegmentHeader {
     /// Reads a payload; nil when it is not one of this version.
-    init?(_ payload: UnsafeRawBufferPointer) {
+    package init?(_ payload: UnsafeRawBufferPointer) {
         var reader = ByteReader(payload)
         do {
             guard try reader.readFixed(UInt32.self) == Self.version,
@@ -44,6 +44,11 @@ extension SegmentHeader {
         // The id of a chain only falls towards its start, and a segment has a header at least.
         guard segment > previous, first <= segment, (previous == 0) == (previousEnd == 0)
         else { return nil }
+    }
+
+    /// The owner's bytes in a valid payload.
+    package static func owner(in payload: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
+        UnsafeRawBufferPointer(rebasing: payload[fixedBytes...])
     }
 }
 

@@ -189,9 +189,8 @@ package struct LogStart {
             switch try scanner.scan(at: offset) {
             case .record(let record, let payload, let end):
                 mark = max(mark, record.mark)
-                if record.type == RecordFormat.releaseType, payload.count == 8 {
-                    let raw = payload.loadUnaligned(as: UInt64.self)
-                    floor = max(floor, min(id, UInt64(littleEndian: raw)))
+                if let released = RecordFormat.releasedFloor(type: record.type, payload) {
+                    floor = max(floor, min(id, released))
                 }
                 offset = end
             case .unreadable(let expected, let found):
@@ -229,8 +228,7 @@ package struct LogStart {
                 else { throw try corruption(&scanner, offset, end: found.end) }
                 let position = LogPosition(segment: id, offset: offset)
                 if offset == 0 {
-                    let owner = payload[SegmentHeader.fixedBytes...]
-                    try visit(position, record.type, UnsafeRawBufferPointer(rebasing: owner))
+                    try visit(position, record.type, SegmentHeader.owner(in: payload))
                 } else if record.type <= RecordFormat.ownerTypeMax {
                     report.records += 1
                     try visit(position, record.type, payload)

@@ -79,7 +79,7 @@ struct GroupRecoveryTests {
                 offset += 8
                 let position = LogPosition(segment: segment, offset: offset)
                 try record.bytes.withUnsafeBytes { raw in
-                    try recovery.take(position, type: type, raw)
+                    try recovery.apply(position, type: type, raw)
                 }
             }
         }

@@ -162,7 +162,7 @@ struct InstallTests {
         func take(_ type: UInt8, _ bytes: [UInt8]) throws {
             offset += 8
             let position = LogPosition(segment: 1, offset: offset)
-            try bytes.withUnsafeBytes { try recovery.take(position, type: type, $0) }
+            try bytes.withUnsafeBytes { try recovery.apply(position, type: type, $0) }
         }
         for (place, run) in runs.enumerated() {
             if let reset, place == runs.count - 1 {

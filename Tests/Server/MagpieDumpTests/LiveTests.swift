@@ -53,9 +53,8 @@ import Testing
                 names: Set(try fixture.disk.list("/data/log")), files: [Places.name(last): file])
             return files
         }
-        let plain = try LogInspector(places: Places(racing()), report: .silent).read(last) {
-            _, _, _ in
-        }
+        let plain = try LogInspector(places: Places(racing()), report: .silent)
+            .readRaftRecords(last) { _, _ in }
         #expect(!plain.isReadable)
         #expect(try faults(on: Freezer.freeze("/data", on: racing())) == [])
     }

@@ -122,7 +122,7 @@ struct RepairInspector {
         addCorruption(repair, tree)
         let known = (try? CutStateFormat.decode(repair.history.state ?? [])) ?? []
         let coverage = try logCoverage(data)?.filter { shard, log in
-            !known.contains { $0.shard == shard && $0.wasVacant && $0.loggedReplica != log.replica }
+            !known.contains { $0.shard == shard && $0.hasDropped(log) }
         }
         let plan =
             try newer != nil && wishes.source == .automatic
@@ -196,9 +196,9 @@ struct RepairInspector {
         _ known: [ShardPosition], _ coverage: [GroupID: LogCoverage], _ map: ClusterMap?,
         in data: String
     ) throws {
-        let hasPeers = coverage.values.contains { $0.voters.count > 1 }
+        let hasPeers = coverage.values.contains { $0.voters?.count ?? 0 > 1 }
         let isOutsideGroup = coverage.values.contains {
-            $0.voters.isEmpty && $0.entries == nil && $0.base.index == 0
+            $0.voters?.isEmpty != false && $0.entries == nil && $0.base.index == 0
         }
         let isSpread = map?.hasLearners == false || known.contains(where: \.wasVacant)
         guard isSpread || hasPeers && isOutsideGroup else { return }
@@ -280,7 +280,7 @@ struct RepairInspector {
         guard let coverage, let positions = try? CutStateFormat.decode(state ?? []) else {
             return false
         }
-        return positions.allSatisfy { coverage[$0.shard]?.missing(above: $0.index) == nil }
+        return positions.allSatisfy { coverage[$0.shard]?.missing(behind: $0) == nil }
             && LogCoverage.children(in: coverage, missingFrom: positions).isEmpty
     }
 

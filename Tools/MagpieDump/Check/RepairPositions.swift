@@ -68,7 +68,7 @@ struct RepairPositions {
         let shards = Set(known.keys).union(logged)
         for shard in shards.sorted() {
             let log = logs[shard]
-            let isJoined = known[shard].map { log?.missing(above: $0.index) == nil } ?? false
+            let isJoined = known[shard].map { log?.missing(behind: $0) == nil } ?? false
             // The tables of a record from before a split know no child.
             let hasRows = known.isEmpty || plan.isFromTables || known[shard] != nil
             if takesFromLog, !isJoined, hasRows, let made = Self.position(shard, logs) {
@@ -89,7 +89,7 @@ struct RepairPositions {
     /// Whether the log does not join on to some shard's position, or that is lost.
     var hasGap: Bool {
         lines.contains {
-            $0.standing == .lost || $0.coverage?.missing(above: $0.position?.index ?? 0) != nil
+            $0.standing == .lost || $0.coverage?.missing(behind: $0.position) != nil
         }
     }
 
@@ -102,15 +102,14 @@ struct RepairPositions {
         let family = logs.sorted { $0.key < $1.key }.map(\.value).filter {
             $0.replica == log.replica
         }
-        guard let voters = ([log] + family).first(where: { !$0.voters.isEmpty })?.voters else {
-            return nil
-        }
+        guard let voters = ([log] + family).compactMap(\.voters).first(where: { !$0.isEmpty })
+        else { return nil }
         let first = log.entries?.lowerBound ?? 0
         let index = max(log.base.index, first == 0 ? 0 : first - 1)
         if index == 0 { return nil }
         return ShardPosition(
             shard: shard, replica: log.replica, index: index,
-            term: max(1, min(log.base.term, log.runs.first?.term ?? log.base.term)), hash: 0,
+            term: max(1, min(log.base.term, log.term(at: first) ?? log.base.term)), hash: 0,
             configuration: Configuration(voters: voters))
     }
 
@@ -125,7 +124,7 @@ struct RepairPositions {
         for line in lines { add(line, to: report, file: file) }
         let standings = Set(lines.map(\.standing))
         let isCluster = lines.contains { line in
-            guard let position = line.position else { return line.coverage?.voters.count ?? 0 > 1 }
+            guard let position = line.position else { return line.coverage?.voters?.count ?? 0 > 1 }
             // The only voter cannot be rebuilt from its learners.
             let group = position.configuration
             return group.members.count > 1 && group.voters != [position.loggedReplica]
@@ -181,7 +180,7 @@ struct RepairPositions {
     private func add(_ line: Line, to report: Report, file: String) {
         if line.position?.isVacant == true { return report.addVacant(line.shard) }
         let index = line.position?.index ?? 0
-        let missing = line.coverage?.missing(above: index)
+        let missing = line.coverage?.missing(behind: line.position)
         let words = logWords(line, missing)
         report.add(
             "position",

@@ -1,5 +1,3 @@
-import Bytes
-import LSMTree
 import RaftCore
 import RecordLog
 import Replication
@@ -12,13 +10,16 @@ extension LogInspector {
     /// A hole is corruption when the manifest beside the log says that the tables do not have the
     /// entries. Without a manifest the tables are taken to have what lies before the first entry.
     func gaps(_ path: String) throws {
-        let coverage = try coverage(path, afterEach: addMarks)
-        let applied = try appliedPositions(beside: path)
+        var files: [UInt64: String] = [:]
+        let coverage = try coverage(path) { segment in
+            files[segment.id] = segment.path
+            addMarks(segment)
+        }
+        let applied = appliedPositions(beside: path)
         for (group, found) in coverage.sorted(by: { $0.key < $1.key }) {
-            add(group, found)
-            if let position = applied[group], !position.isVacant,
-                position.loggedReplica == found.replica,
-                let missing = found.missing(above: position.index)
+            add(group, found, files: files)
+            if let position = applied[group], position.owns(found),
+                let missing = found.missing(after: position.lastApplied)
             {
                 report.addCorrupt(
                     file: path,
@@ -36,67 +37,14 @@ extension LogInspector {
         }
     }
 
-    /// What the log under `path` holds of each group. Corruption is reported.
-    func coverage(_ path: String, afterEach visit: (Segment) -> Void = { _ in }) throws -> [GroupID:
-        LogCoverage]
-    {
-        let all = try paths(path)
-        let reusable = try Set(segmentsForReuse(all))
-        var coverage: [GroupID: LogCoverage] = [:]
-        for path in all where !reusable.contains(path) {
-            let segment = try read(path) { offset, type, payload in
-                guard type < RecordFormat.releaseType || type == RecordFormat.segmentHeaderType
-                else { return }
-                try Self.take(type, payload, segment: path, offset: offset, &coverage)
-            }
-            visit(segment)
-        }
-        return coverage
-    }
-
-    private static func take(
-        _ type: UInt8, _ payload: UnsafeRawBufferPointer, segment: String, offset: UInt64,
-        _ coverage: inout [GroupID: LogCoverage]
-    ) throws {
-        let record: RaftLogFormat.Record
-        if type == RecordFormat.segmentHeaderType {
-            let owner = try Header(payload).owner
-            guard !owner.isEmpty else { return }
-            record = try owner.withUnsafeBytes { try RaftLogFormat.decode(type: type, $0) }
-        } else {
-            record = try RaftLogFormat.decode(type: type, payload)
-        }
-        switch record {
-        case .entries(let group, let replica, let entries):
-            coverage[group, default: LogCoverage()].take(
-                replica, entries, replaces: true, segment: segment, offset: offset)
-        case .copies(let group, let replica, let entries):
-            coverage[group, default: LogCoverage()].take(
-                replica, entries, replaces: false, segment: segment, offset: offset)
-        case .hardState(let group, let replica, let state):
-            coverage[group, default: LogCoverage()].take(replica, state)
-        case .reset(let group, let replica, let base):
-            coverage[group, default: LogCoverage()].reset(replica, base)
-        case .states(let states):
-            for state in states { coverage[state.group, default: LogCoverage()].take(state) }
-        }
-    }
-
     /// How far the tables are, from the manifest under `path` or beside it; empty when there is
     /// none that can be read.
-    private func appliedPositions(beside path: String) throws -> [GroupID: ShardPosition] {
+    private func appliedPositions(beside path: String) -> [GroupID: ShardPosition] {
         var directory = path
         if places.names(path) == nil { directory = Places.directory(path) }
         if Places.name(directory) == "log" { directory = Places.directory(directory) }
-        var positions: [GroupID: ShardPosition] = [:]
-        for manifest in (try? places.manifests(directory)) ?? [] {
-            var state: [UInt8] = []
-            try? manifest.read { _, edit in state = edit.state ?? state }
-            for position in (try? CutStateFormat.decode(state)) ?? [] {
-                positions[position.shard] = position
-            }
-        }
-        return positions
+        let manifests = (try? places.manifests(directory)) ?? []
+        return Dictionary(manifests.flatMap { $0.positions }.map { ($0.shard, $0) }) { $1 }
     }
 
     private func addMarks(_ segment: Segment) {
@@ -112,34 +60,33 @@ extension LogInspector {
             ])
     }
 
-    private func add(_ group: GroupID, _ coverage: LogCoverage) {
+    private func add(_ group: GroupID, _ coverage: LogCoverage, files: [UInt64: String]) {
         let entries = coverage.entries.map { "\($0.lowerBound)…\($0.upperBound)" } ?? "none"
         let vote = coverage.hardState.vote ?? 0
         report.add(
             "group",
             "group \(group)  replica \(coverage.replica)  entries \(entries)  base "
                 + "\(coverage.base.index)/\(coverage.base.term)  term \(coverage.hardState.term) "
-                + "vote \(vote == 0 ? "none" : "\(vote)"), \(coverage.replaced) replaced or copied",
+                + "vote \(vote == 0 ? "none" : "\(vote)"), "
+                + "\(coverage.replacedCount) replaced or copied",
             [
                 "group": group, "replica": coverage.replica,
                 "first": coverage.entries?.lowerBound ?? 0,
                 "last": coverage.entries?.upperBound ?? 0, "baseIndex": coverage.base.index,
                 "baseTerm": coverage.base.term, "term": coverage.hardState.term, "vote": vote,
-                "replaced": coverage.replaced,
+                "replaced": coverage.replacedCount,
             ])
-        for run in coverage.runs {
+        for run in coverage.runs where coverage.entries?.contains(run.first) == true {
             report.add(
                 "term", "  term \(run.term): \(run.first)…\(run.last)",
                 ["group": group, "term": run.term, "first": run.first, "last": run.last])
         }
         for hole in coverage.holes {
+            let (first, last) = (hole.indexes.lowerBound, hole.indexes.upperBound)
+            let (file, offset) = (files[hole.position.segment, default: ""], hole.position.offset)
             report.add(
-                "hole",
-                "  hole: \(hole.first)…\(hole.last), before \(hole.segment) at \(hole.offset)",
-                [
-                    "group": group, "first": hole.first, "last": hole.last, "file": hole.segment,
-                    "offset": hole.offset,
-                ])
+                "hole", "  hole: \(first)…\(last), before \(file) at \(offset)",
+                ["group": group, "first": first, "last": last, "file": file, "offset": offset])
         }
     }
 }

@@ -7,38 +7,17 @@ import Replication
 /// The `log` commands: segments of the replicated log, read only.
 ///
 /// A segment's own marks prove corruption inside it. Between segments, each header says where the
-/// log left the one before (its layout is drawn in RecordLog's `SegmentHeader`), so a predecessor
-/// that ends earlier is corruption.
+/// log left the one before, so a predecessor that ends earlier is corruption.
 struct LogInspector {
     let places: Places
     let report: Report
     var text: ChatText?
 
-    /// What the header record of a segment says.
-    struct Header {
-        var previous: UInt64
-        var previousEnd: UInt64
-        var first: UInt64
-        var owner: [UInt8]
-
-        init(_ payload: UnsafeRawBufferPointer) throws {
-            var reader = ByteReader(payload)
-            let version = try reader.readFixed(UInt32.self)
-            guard version == 1 else { throw DecodeError.invalid(offset: 0, what: "version") }
-            _ = try reader.readFixed(UInt32.self)
-            _ = try reader.readFixed(UInt64.self)
-            previous = try reader.readFixed()
-            previousEnd = try reader.readFixed()
-            first = try reader.readFixed()
-            owner = [UInt8](try reader.readRaw(reader.remaining))
-        }
-    }
-
     /// One segment as it was read.
     struct Segment {
         let path: String
         let id: UInt64
-        var header: Header?
+        var header: SegmentHeader?
         var records = 0
         var end: UInt64 = 0
         var mark: UInt64 = 0
@@ -57,7 +36,8 @@ struct LogInspector {
             // A spare may be wiped in part, which is no damage.
             let reader =
                 spares.contains(path) ? LogInspector(places: places, report: .silent) : self
-            let segment = try reader.read(path) { offset, type, payload in
+            let segment = try reader.read(path) { position, type, payload in
+                let offset = position.offset
                 let words = Self.words(type, payload)
                 let bytes = showsPayload ? "\n    " + Hex.encode(payload) : ""
                 report.add(
@@ -84,10 +64,7 @@ struct LogInspector {
                     ["file": path])
                 continue
             }
-            let segment = try read(path) { _, type, payload in
-                guard type < RecordFormat.releaseType else { return }
-                _ = try RaftLogFormat.decode(type: type, payload)
-            }
+            let segment = try readRaftRecords(path) { _, _ in }
             let directory = Places.directory(path)
             if byDirectory.last?.directory == directory {
                 byDirectory[byDirectory.count - 1].segments.append(segment)
@@ -98,17 +75,43 @@ struct LogInspector {
         for (_, segments) in byDirectory { verifyChain(segments) }
     }
 
+    /// What the log under `path` holds of each group. Corruption is reported.
+    ///
+    /// Without the superblock, the replica that wrote a group's last record counts as the node's.
+    func coverage(
+        _ path: String, afterEach visit: (Segment) -> Void = { _ in }
+    ) throws -> [GroupID: LogCoverage] {
+        let all = try paths(path)
+        let reusable = try Set(segmentsForReuse(all))
+        var groups: [GroupID: LogCoverage] = [:]
+        for path in all where !reusable.contains(path) {
+            let segment = try readRaftRecords(path) { whole, position in
+                for (group, replica, record) in whole.byGroup {
+                    if groups[group]?.replica != replica {
+                        groups[group] = LogCoverage(replica: replica)
+                    }
+                    groups[group]?.apply(record, at: position)
+                }
+            }
+            visit(segment)
+        }
+        return groups
+    }
+
     /// Segments below what the newest living one says was released: they wait to be written anew,
     /// and may be wiped in part. Recovery never looks at them.
-    func segmentsForReuse(_ paths: [String]) throws -> [String] {
+    private func segmentsForReuse(_ paths: [String]) throws -> [String] {
         var floors: [String: UInt64] = [:]
         // Only its successors know that a single segment was released.
         let folder = paths.count == 1 ? Places.directory(paths[0]) : nil
         let family = folder.flatMap { folder in places.names(folder)?.map { folder + "/" + $0 } }
         for path in (family ?? paths).reversed() {
             let directory = Places.directory(path)
-            guard floors[directory] == nil, let floor = try floor(of: path) else { continue }
-            floors[directory] = floor
+            guard floors[directory] == nil, Places.id(Places.name(path), ending: ".log") != nil
+            else { continue }
+            let segment = try LogInspector(places: places, report: .silent).read(path) { _, _, _ in
+            }
+            if segment.header != nil { floors[directory] = segment.floor }
         }
         return paths.filter { path in
             guard let id = Places.id(Places.name(path), ending: ".log"),
@@ -118,26 +121,7 @@ struct LogInspector {
         }
     }
 
-    /// Below which segment the log was released, as a segment says last; nil when it never came to
-    /// life or can't be read that far.
-    private func floor(of path: String) throws -> UInt64? {
-        guard let id = Places.id(Places.name(path), ending: ".log") else { return nil }
-        let file = try places.fileSystem.open(path, .read)
-        defer { file.close() }
-        var floor: UInt64?
-        _ = try? RecordFileReader.readAll(file, id: id) {
-            (_, type, payload) throws(LogError) in
-            if type == RecordFormat.segmentHeaderType {
-                floor = (try? Header(payload))?.first
-            } else if type == RecordFormat.releaseType, payload.count == 8 {
-                let raw = payload.loadUnaligned(as: UInt64.self)
-                floor = max(floor ?? 0, UInt64(littleEndian: raw))
-            }
-        }
-        return floor
-    }
-
-    func paths(_ path: String) throws -> [String] {
+    private func paths(_ path: String) throws -> [String] {
         let paths = try places.segments(path)
         if paths.isEmpty { throw UsageMistake("there is no log segment under \(path)") }
         return paths
@@ -150,7 +134,7 @@ struct LogInspector {
         }
         guard var current = segments.last(where: { $0.header != nil }) else { return }
         // What the newest segment says was released may be gone, whatever older ones say.
-        let floor = max(current.header?.first ?? 0, current.floor)
+        let floor = current.floor
         while let header = current.header, header.previous > 0, header.previous >= floor {
             guard let before = segments.first(where: { $0.id == header.previous }),
                 before.header != nil
@@ -174,10 +158,19 @@ struct LogInspector {
         }
     }
 
-    func read(
-        _ path: String,
-        _ visit: (UInt64, UInt8, UnsafeRawBufferPointer) throws -> Void
+    /// Decodes the records of a segment, up to any damage, which is reported.
+    func readRaftRecords(
+        _ path: String, _ visit: (RaftLogFormat.Record, LogPosition) -> Void
     ) throws -> Segment {
+        try read(path) { (position, type, payload) throws(LogError) in
+            let isHeader = type == RecordFormat.segmentHeaderType
+            let bytes = isHeader ? SegmentHeader.owner(in: payload) : payload
+            guard isHeader ? !bytes.isEmpty : type < RecordFormat.releaseType else { return }
+            visit(try RaftLogFormat.decode(type: type, bytes, at: position), position)
+        }
+    }
+
+    private func read(_ path: String, _ visit: SegmentLog.Visit) throws -> Segment {
         let file = try places.fileSystem.open(path, .read)
         defer { file.close() }
         guard let id = Places.id(Places.name(path), ending: ".log") else {
@@ -187,17 +180,15 @@ struct LogInspector {
         try report.guarding(path) {
             let summary = try RecordFileReader.readAll(file, id: id) {
                 (position, type, payload) throws(LogError) in
-                do {
-                    if type == RecordFormat.segmentHeaderType {
-                        segment.header = try Header(payload)
-                    } else if type == RecordFormat.releaseType, payload.count == 8 {
-                        let raw = payload.loadUnaligned(as: UInt64.self)
-                        segment.floor = max(segment.floor, UInt64(littleEndian: raw))
+                if type == RecordFormat.segmentHeaderType {
+                    guard let header = SegmentHeader(payload) else {
+                        throw .rejected(position, "no segment header of version 1")
                     }
-                    try visit(position.offset, type, payload)
-                } catch {
-                    throw .rejected(position, "\(error)")
+                    (segment.header, segment.floor) = (header, header.first)
+                } else if let floor = RecordFormat.releasedFloor(type: type, payload) {
+                    segment.floor = max(segment.floor, floor)
                 }
+                try visit(position, type, payload)
                 segment.records += 1
             }
             segment.end = summary.end
@@ -225,10 +216,8 @@ struct LogInspector {
     private static func words(_ type: UInt8, _ payload: UnsafeRawBufferPointer) -> String {
         switch type {
         case RecordFormat.segmentHeaderType:
-            guard let header = try? Header(payload) else { return "header of another version" }
-            let states = header.owner.withUnsafeBytes { owner in
-                try? RaftLogFormat.decode(type: RecordFormat.segmentHeaderType, owner)
-            }
+            guard let header = SegmentHeader(payload) else { return "header of another version" }
+            let states = try? RaftLogFormat.decode(type: type, SegmentHeader.owner(in: payload))
             return "segment header  previous \(header.previous.hex) up to "
                 + "\(header.previousEnd), first \(header.first.hex)"
                 + (states.map { "  " + words($0) } ?? "")

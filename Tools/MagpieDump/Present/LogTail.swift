@@ -5,7 +5,7 @@ import ShardStore
 
 /// The entries of a directory's log that its tables do not have yet.
 ///
-/// One pass finds the term of each entry that counts, and a second one streams those entries.
+/// One pass finds the ``LogCoverage`` of each shard, and a second streams the entries that count.
 /// Unlike a start, it keeps none in memory, knows where each lies, and reads up to any damage.
 struct LogTail {
     /// Where an entry lies.
@@ -47,27 +47,18 @@ struct LogTail {
         }
         segments = living
         for (shard, found) in coverage.sorted(by: { $0.key < $1.key }) {
-            if let position = positions[shard], !Self.continues(found, position) { continue }
-            let applied = positions[shard]?.index ?? 0
-            if let missing = found.missing(above: applied) {
+            if positions[shard]?.owns(found) == false { continue }
+            let tables = positions[shard]?.lastApplied ?? LogBase(index: 0, term: 0)
+            let last = found.lastIndex(after: tables)
+            if last > tables.index { ranges[shard] = (tables.index + 1)...last }
+            if let missing = found.missing(after: tables) {
                 report.addCorrupt(
                     file: data + "/log",
                     expected:
                         "entries \(missing.lowerBound)…\(missing.upperBound) of group \(shard)",
                     found: "none")
-            } else if let last = found.entries?.upperBound, last > applied {
-                ranges[shard] = (applied + 1)...last
             }
         }
-    }
-
-    /// False for the log of a dropped replica, and for one that a snapshot has replaced.
-    private static func continues(_ log: LogCoverage, _ tables: ShardPosition) -> Bool {
-        if tables.isVacant || tables.wasVacant && tables.loggedReplica != log.replica {
-            return false
-        }
-        if let term = log.term(at: tables.index) { return term == tables.term }
-        return log.term(at: tables.index &+ 1) ?? .max >= tables.term
     }
 
     var count: Int { ranges.values.reduce(0) { $0 + $1.count } }
@@ -81,7 +72,7 @@ struct LogTail {
         var next = ranges.mapValues(\.lowerBound)
         var soleVoters = Set(ranges.keys.filter(isSoleVoter))
         try scan { shard, entry, segment, offset in
-            guard entry.index == next[shard], coverage[shard]?.term(at: entry.index) == entry.term
+            guard entry.index == next[shard], ranges[shard]?.contains(entry.index) == true
             else { return }
             next[shard] = entry.index &+ 1
             if entry.kind == .configuration,
@@ -100,9 +91,7 @@ struct LogTail {
     /// Visits the entries that the tables have too, and that the log has not dropped yet.
     func forEachApplied(_ visit: (Entry, Origin) -> Void) throws {
         try scan { shard, entry, segment, offset in
-            guard entry.index <= positions[shard]?.index ?? 0,
-                coverage[shard]?.term(at: entry.index) == entry.term
-            else { return }
+            guard entry.index <= positions[shard]?.index ?? 0 else { return }
             visit(
                 entry,
                 Origin(
@@ -123,16 +112,15 @@ struct LogTail {
         return !configuration.isJoint && configuration.voters == [replica]
     }
 
+    /// Visits the entries that count. One that was copied comes more than once.
     private func scan(_ visit: (GroupID, Entry, LogInspector.Segment, UInt64) -> Void) throws {
         for segment in segments.showingProgress("reading the log") {
-            _ = try log.read(segment.path) { offset, type, payload in
-                guard type < RecordFormat.releaseType else { return }
-                switch try RaftLogFormat.decode(type: type, payload) {
-                case .entries(let shard, let replica, let entries),
-                    .copies(let shard, let replica, let entries):
-                    guard replica == coverage[shard]?.replica else { return }
-                    for entry in entries { visit(shard, entry, segment, offset) }
-                default: break
+            _ = try log.readRaftRecords(segment.path) { whole, position in
+                for (shard, replica, record) in whole.byGroup {
+                    guard let found = coverage[shard], found.replica == replica else { continue }
+                    for entry in record.run where found.term(at: entry.index) == entry.term {
+                        visit(shard, entry, segment, position.offset)
+                    }
                 }
             }
         }

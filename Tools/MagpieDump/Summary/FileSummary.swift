@@ -1,6 +1,7 @@
 import BlobStore
 import NodeDirectory
 import Platform
+import Replication
 import SearchIndex
 import SortedTable
 
