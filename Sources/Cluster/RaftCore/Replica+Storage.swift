@@ -88,6 +88,13 @@ extension Replica {
     /// Term and vote as they are on disk.
     package var durableHardState: HardState { storage.durableHardState }
 
+    /// Has the next write reset the stored log to the base. Call this at a start that has found
+    /// only entries which a snapshot replaced: new entries would seem to continue those.
+    package mutating func resetStoredLog() {
+        precondition(log.lastIndex == log.baseIndex, "a log that is reset has no entries")
+        storage.reset = LogBase(index: log.baseIndex, term: log.baseTerm)
+    }
+
     /// True when ``takeWrite()`` would give a write.
     package var hasWrite: Bool {
         hardState != storage.writtenHardState || storage.writtenIndex < log.lastIndex

@@ -12,6 +12,8 @@ struct GroupRecovery {
         var log: LogView
         /// Whether a segment header has named the replica.
         var isNamed = false
+        /// Whether the stored entries are those of a log that a snapshot has replaced.
+        var isStale = false
     }
 
     private(set) var extents: LogExtents
@@ -82,7 +84,8 @@ struct GroupRecovery {
             groups.append(
                 Group(
                     start: tail.start, hardState: hardState, log: log,
-                    isNamed: tail.coverage.voters != nil))
+                    isNamed: tail.coverage.voters != nil,
+                    isStale: tail.coverage.isStale(after: tail.tables)))
         }
         return groups
     }

@@ -66,9 +66,11 @@ extension Replicator {
 
 extension GroupRecovery.Group {
     func replica(_ options: ReplicatorOptions) -> Replica {
-        Replica(
+        var replica = Replica(
             id: start.replica, configuration: start.configuration, options: options.raft,
             hardState: hardState, log: log, applied: start.appliedIndex,
             seed: SplitMix64.mix(options.seed ^ UInt64(start.group)))
+        if isStale { replica.resetStoredLog() }
+        return replica
     }
 }

@@ -125,6 +125,23 @@ struct InstallTests {
         }
     }
 
+    @Test("Entries that follow a snapshot whose reset was lost survive the next start")
+    func lostReset() throws {
+        let disk = SimulatedFileSystem(seed: 2)
+        let base = LogBase(index: 20, term: 5)
+        let lives = [
+            (LogBase(index: 0, term: 0), Self.append(after: 0, 0, 30, term: 2, commit: 0)),
+            (base, Self.append(after: 20, 5, 3, term: 6, commit: 20)),
+        ]
+        for (tables, message) in lives {
+            let node = try Self.node(disk, tables)
+            node.replicator.receive(1, message)
+            node.settle()
+            withExtendedLifetime(node) { disk.powerCycle(seed: 1) }
+        }
+        #expect(try Self.node(disk, base).replicator.status(of: 1)?.lastIndex == 23)
+    }
+
     @Test("A snapshot of an entry that the log has keeps what follows it")
     func keepsTail() throws {
         let disk = SimulatedFileSystem(seed: 2)
