@@ -107,9 +107,10 @@ struct RepairPositions {
         let first = log.entries?.lowerBound ?? 0
         let index = max(log.base.index, first == 0 ? 0 : first - 1)
         if index == 0 { return nil }
+        // A start drops a log whose entry at the position has another term.
+        let term = log.term(at: index) ?? min(log.base.term, log.term(at: first) ?? .max)
         return ShardPosition(
-            shard: shard, replica: log.replica, index: index,
-            term: max(1, min(log.base.term, log.term(at: first) ?? log.base.term)), hash: 0,
+            shard: shard, replica: log.replica, index: index, term: max(1, term), hash: 0,
             configuration: Configuration(voters: voters))
     }
 
