@@ -60,25 +60,27 @@ final class Replay {
         _ report: Report
     ) throws -> [(origin: LogTail.Origin, rows: WriteBatch)] {
         var engines: [UInt32: ChatEngine] = [:]
-        func rows(of batch: CommandBatch, in shard: UInt32) throws -> WriteBatch {
+        func replay(_ payload: [UInt8], of shard: UInt32) throws -> WriteBatch {
             if isLibrary {
                 var rows = WriteBatch()
-                try batch.commands.visit { try StoreBatchFormat.decode($0, into: &rows) }
+                try CommandBatch(decoding: payload).commands.visit {
+                    try StoreBatchFormat.decode($0, into: &rows)
+                }
+                tree.apply(rows)
                 return rows
             }
             var engine =
                 try engines.removeValue(forKey: shard)
                 ?? ChatEngine(shard: UInt16(clamping: shard), in: map.get())
             defer { engines[shard] = engine }
-            return try engine.apply(batch, view: tree.snapshot()).batch
+            return try engine.replay(payload, into: tree)
         }
         var writes: [(origin: LogTail.Origin, rows: WriteBatch)] = []
         var stopped: Set<UInt32> = []
         try tail.forEach { entry, origin in
             guard entry.kind == .command, !stopped.contains(origin.shard) else { return }
             do {
-                let rows = try rows(of: CommandBatch(decoding: entry.payload), in: origin.shard)
-                tree.apply(rows)
+                let rows = try replay(entry.payload, of: origin.shard)
                 // A batch reserves room, which a long log of small entries would multiply.
                 var kept = WriteBatch(capacity: rows.byteCount)
                 kept.append(rows)

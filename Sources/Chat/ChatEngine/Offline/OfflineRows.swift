@@ -120,9 +120,7 @@ package struct OfflineRows {
     /// Applies the encoded batches of a shard's log, as the node would have.
     package func replay(_ batches: [[UInt8]], of shard: UInt32) throws {
         var engine = ChatEngine(shard: UInt16(shard), in: shards)
-        for bytes in batches {
-            tree.apply(try engine.apply(CommandBatch(decoding: bytes), view: tree.snapshot()).batch)
-        }
+        for bytes in batches { try engine.replay(bytes, into: tree) }
     }
 
     /// Applies as much of them as damaged tables allow. False if a command that is no message was
