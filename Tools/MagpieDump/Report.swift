@@ -1,9 +1,6 @@
-import BlobStore
-import LSMTree
 import Platform
 import RecordLog
 import SearchIndex
-import SortedTable
 
 /// Where a command's findings go: lines for people, or one JSON object a line. Counts what is
 /// corrupt, which decides the exit status.
@@ -17,6 +14,7 @@ final class Report {
     private(set) var problems = 0
     /// The first of it, in words.
     private(set) var firstProblems: [String] = []
+    private var firstProblemsMax = Report.problemsKept
 
     init(
         isJSON: Bool, notes: @escaping (String) -> Void = { _ in }, sink: @escaping (String) -> Void
@@ -31,17 +29,14 @@ final class Report {
 
     /// Runs a check, and returns a sentence for each fault that it reports or throws.
     static func faults(of file: String, _ check: (Report) throws -> Void) -> [String] {
-        var faults: [String] = []
-        let report = Report(isJSON: false) { line in
-            let fault = String(line.trimmingPrefix("corrupt: "))
-            if fault != line, !faults.contains(fault) { faults.append(fault) }
-        }
+        let report = Report.silent
+        report.firstProblemsMax = .max
         do {
             try report.guarding(file) { try check(report) }
         } catch {
-            faults.append("\(error)")
+            return report.firstProblems + ["\(error)"]
         }
-        return faults
+        return report.firstProblems
     }
 
     /// A remark for people, which stays out of the output that programs read.
@@ -68,36 +63,28 @@ final class Report {
         add("file", "\(file):", ["file": file])
     }
 
-    /// Corruption: names file and offset.
-    func addCorrupt(file: String, offset: UInt64 = 0, expected: String, found: String) {
+    func add(_ corruption: Corruption) {
         problems += 1
-        let words = "\(file) at offset \(offset): expected \(expected), found \(found)"
+        let words = corruption.finding
         // Several checks may come upon the same damage.
         if firstProblems.contains(words) { return }
-        if firstProblems.count < Self.problemsKept { firstProblems.append(words) }
+        if firstProblems.count < firstProblemsMax { firstProblems.append(words) }
         add(
             "corrupt", "corrupt: " + words,
-            ["file": file, "offset": offset, "expected": expected, "found": found])
+            [
+                "file": corruption.file, "offset": corruption.offset,
+                "expected": corruption.expected, "found": corruption.found,
+            ])
     }
 
-    func add(_ corruption: BlobCorruption) {
-        addCorrupt(
-            file: corruption.file, offset: corruption.offset, expected: corruption.expected,
-            found: corruption.found)
+    func addCorrupt(file: String, offset: UInt64 = 0, expected: String, found: String) {
+        add(Corruption(file: file, offset: offset, expected: expected, found: found))
     }
 
     /// Runs `body`; corruption is reported and the walk goes on, everything else is thrown.
     func guarding(_ file: String, _ body: () throws -> Void) throws {
         do {
             try body()
-        } catch TableError.corrupt(let file, let offset, let expected, let found),
-            TreeError.corrupt(let file, let offset, let expected, let found),
-            SearchError.corrupt(let file, let offset, let expected, let found),
-            LogError.corrupt(let file, let offset, let expected, let found)
-        {
-            addCorrupt(file: file, offset: offset, expected: expected, found: found)
-        } catch BlobError.corrupt(let corruption) {
-            add(corruption)
         } catch LogError.rejected(let position, let why) {
             addCorrupt(
                 file: file, offset: position.offset, expected: "a record that makes sense",
@@ -106,10 +93,10 @@ final class Report {
             addCorrupt(
                 file: file, expected: "a version of the format that this tool reads",
                 found: "version \(version)")
-        } catch TableError.disk(let error), TreeError.disk(let error), LogError.disk(let error),
-            SearchError.disk(let error), BlobError.disk(let error)
-        {
-            try add(error)
+        } catch let error as any StorageError {
+            if let corruption = error.corruption { return add(corruption) }
+            guard let disk = error.diskError else { throw error }
+            try add(disk)
         } catch let error as DiskError {
             try add(error)
         }

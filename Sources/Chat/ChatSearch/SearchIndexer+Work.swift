@@ -146,7 +146,8 @@ extension SearchIndexer {
     func takeCorruption(_ error: SearchError) {
         let path: String
         switch error {
-        case .corrupt(let file, _, _, _), .otherFormat(let file, _): path = file
+        case .corrupt(let corruption): path = corruption.file
+        case .otherFormat(let file, _): path = file
         case .disk, .outdated, .tooLarge: return
         }
         guard let shard = shards.first(where: { $0.hasSegment(at: path) }), !shard.isClosed else {

@@ -1,4 +1,5 @@
 import Bytes
+import Platform
 import RaftCore
 import RecordLog
 
@@ -95,11 +96,11 @@ struct GroupRecovery {
         let entries = "entries of group \(tail.start.group)"
         guard missing.upperBound == tail.coverage.base.index else {
             throw .corrupt(
-                file: directory, offset: 0, expected: "\(entries) from \(missing.lowerBound)",
+                file: directory, expected: "\(entries) from \(missing.lowerBound)",
                 found: "only later ones")
         }
         throw .corrupt(
-            file: directory, offset: 0,
+            file: directory,
             expected: "\(entries) up to \(missing.upperBound) here or in the tables",
             found: "a manifest that ends at \(tail.tables.index)")
     }
@@ -112,7 +113,7 @@ struct GroupRecovery {
         // The child of a split has its parent's replica id, and starts only when a cut names it.
         guard tails.contains(where: { $0.start.replica == replica }) else { return nil }
         throw .corrupt(
-            file: directory, offset: 0, expected: "only groups that the tree's manifest names",
+            file: directory, expected: "only groups that the tree's manifest names",
             found: "group \(group), so the manifest has lost its last records")
     }
 }

@@ -45,8 +45,6 @@ package enum ShardStoreError: DiskErrorCarrier, Sendable, CustomStringConvertibl
 }
 
 extension TreeError {
-    /// True when bytes that were durable can't be read.
-    package var isCorrupt: Bool { if case .corrupt = self { true } else { false } }
     /// True when the disk has no room.
     package var isFull: Bool {
         diskError?.reason == .noSpace

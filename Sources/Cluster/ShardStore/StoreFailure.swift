@@ -1,5 +1,5 @@
-package import LSMTree
-import Platform
+import LSMTree
+package import Platform
 package import RaftCore
 package import Replication
 
@@ -45,10 +45,9 @@ package enum StoreFailure: Error, Sendable, CustomStringConvertible {
     }
 
     /// The corruption in the tables that has stopped the store, if that is the cause.
-    package var corruption: TreeError? {
+    package var corruption: Corruption? {
         switch self {
-        case .tree(let error), .apply(_, index: _, let error):
-            (error as? TreeError).flatMap { $0.isCorrupt ? $0 : nil }
+        case .tree(let error), .apply(_, index: _, let error): (error as? TreeError)?.corruption
         case .log, .diverged, .forgot: nil
         }
     }

@@ -21,7 +21,7 @@ package enum Rebuild {
     package static func note(_ failure: NodeFailure, in directory: String, seams: NodeSeams) {
         guard case .store(let failure) = failure else { return }
         var text = "log"
-        if case .corrupt(let file, _, _, _) = failure.corruption {
+        if let file = failure.corruption?.file {
             text = String(file.split(separator: "/").last ?? "")
         } else {
             guard case .forgot = failure else { return }
@@ -63,7 +63,7 @@ package enum Rebuild {
             }
         }
         for _ in 0..<3 {
-            guard case .corrupt(_, _, _, TableError.readError) = damage() else { break }
+            guard damage()?.corruption?.found == TableError.readError else { break }
             files.waitForDevice()
         }
         guard let found = damage() else { return nil }

@@ -92,7 +92,7 @@ package struct StartCheck {
         if found.log.isForeign, found.positions.first?.generation == 0 {
             throw ShardStoreError.log(
                 .corrupt(
-                    file: directory + "/log", offset: 0,
+                    file: directory + "/log",
                     expected: "the log of the node that SUPERBLOCK names", found: "another's"))
         }
         let quarantined = found.tree.statistics.quarantined

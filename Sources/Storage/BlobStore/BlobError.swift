@@ -1,23 +1,6 @@
 package import Platform
 
-/// Bytes that had been durable and can't be read.
-package struct BlobCorruption: Equatable, Sendable, CustomStringConvertible {
-    /// The volume.
-    package let file: String
-    /// Where in it.
-    package let offset: UInt64
-    /// What should be there.
-    package let expected: String
-    /// What is.
-    package let found: String
-
-    /// One line for people.
-    package var description: String {
-        "\(file) is damaged at byte \(offset): expected \(expected), found \(found)"
-    }
-}
-
-extension BlobCorruption {
+extension Corruption {
     init(_ error: DiskError, at offset: UInt64) {
         self.init(
             file: error.path, offset: offset, expected: "readable bytes", found: "\(error)")
@@ -25,26 +8,26 @@ extension BlobCorruption {
 }
 
 /// Why the store could not do what it was asked.
-package enum BlobError: DiskErrorCarrier, Equatable, Sendable, CustomStringConvertible {
+package enum BlobError: StorageError {
     /// No such blob, or none that can be read any more.
     case missing(BlobHash)
     /// The range is not inside the blob of this many bytes.
     case range(UInt64)
     /// The blob is longer than the store takes.
     case tooLong(maximum: UInt64)
-    /// Stored bytes are corrupt.
-    case corrupt(BlobCorruption)
-    /// The disk refused.
+    case corrupt(Corruption)
     case disk(DiskError)
     /// An earlier sync failed: the store takes no more blobs.
     case dead
     /// The upload was finished or abandoned before.
     case finished
 
-    /// The disk's error, when it is one.
+    package var corruption: Corruption? {
+        if case .corrupt(let corruption) = self { corruption } else { nil }
+    }
+
     package var diskError: DiskError? { if case .disk(let error) = self { error } else { nil } }
 
-    /// One line for people.
     package var description: String {
         switch self {
         case .missing(let hash): "no blob \(hash)"

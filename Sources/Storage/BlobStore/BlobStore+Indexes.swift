@@ -1,4 +1,4 @@
-import Platform
+package import Platform
 import Synchronization
 
 /// The indexes of sealed volumes. Both methods read all record headers of one volume, and are for
@@ -30,7 +30,7 @@ extension BlobStore {
 
     /// Checks the headers of the blob's volume, if the start has not read them and no call has
     /// since. A volume with a damaged one is written again by the next thorough compaction.
-    package func verifyHeaders(around hash: BlobHash) throws(BlobError) -> [BlobCorruption] {
+    package func verifyHeaders(around hash: BlobHash) throws(BlobError) -> [Corruption] {
         let id = state.withLock { state in
             state.index.locations[hash].flatMap { state.unscanned.remove($0.volume) }
         }
@@ -40,7 +40,7 @@ extension BlobStore {
         var corruption = scan.corruption
         if corruption.isEmpty, scan.end != scan.size {
             corruption = [
-                BlobCorruption(
+                Corruption(
                     file: files.path(id), offset: scan.end, expected: "the records of its index",
                     found: "other bytes")
             ]

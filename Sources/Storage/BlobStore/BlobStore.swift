@@ -1,4 +1,4 @@
-import Platform
+package import Platform
 import Synchronization
 
 /// Sizes of a blob store.
@@ -91,7 +91,7 @@ package final class BlobStore: Sendable {
     /// wait for a write.
     private let appending = Mutex(())
     /// What the start could not read, below what was durable.
-    package let corruption: [BlobCorruption]
+    package let corruption: [Corruption]
     /// The volumes that ended in an incomplete write at the start, as after a crash.
     package let torn: [String]
 

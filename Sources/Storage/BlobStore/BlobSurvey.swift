@@ -7,7 +7,7 @@ struct BlobSurvey {
     let directory: String
     let files: VolumeFiles
     private(set) var state: BlobStore.State = BlobStore.State()
-    private(set) var corruption: [BlobCorruption] = []
+    private(set) var corruption: [Corruption] = []
     private(set) var torn: [String] = []
     private var uploads: [UInt64] = []
     private var stillborn: [UInt64] = []

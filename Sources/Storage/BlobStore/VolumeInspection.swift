@@ -23,7 +23,7 @@ package struct VolumeInspection {
     package var blobs: [(hash: BlobHash, location: BlobLocation)] { scan.blobs }
 
     /// Places that were durable and hold no valid header.
-    package var corruption: [BlobCorruption] { scan.corruption }
+    package var corruption: [Corruption] { scan.corruption }
 
     /// Bytes after the last valid record. They are a torn write, and the next start removes them.
     package func tornBytes() throws(BlobError) -> UInt64 {

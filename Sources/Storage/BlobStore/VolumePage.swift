@@ -38,8 +38,7 @@ enum VolumePage {
         in file: any File
     ) throws(BlobError) {
         func corrupt(_ expected: String, _ found: String) -> BlobError {
-            .corrupt(
-                BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
+            .corrupt(file: file.path, offset: offset, expected: expected, found: found)
         }
         let count = try onDisk { () throws(DiskError) in
             try file.readPatiently(into: target, at: offset)

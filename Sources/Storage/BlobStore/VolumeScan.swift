@@ -5,7 +5,7 @@ import Platform
 struct VolumeScan {
     /// Blobs in the order of their offsets.
     var blobs: [(hash: BlobHash, location: BlobLocation)] = []
-    var corruption: [BlobCorruption] = []
+    var corruption: [Corruption] = []
     var header: VolumeHeader?
     /// Where the records end.
     var end = BlobFormat.firstRecord
@@ -22,7 +22,7 @@ struct VolumeScan {
     mutating func note(unreadable error: DiskError, at offset: UInt64) {
         if isUnreadable { return }
         isUnreadable = true
-        corruption.append(BlobCorruption(error, at: offset))
+        corruption.append(Corruption(error, at: offset))
     }
 }
 
@@ -201,6 +201,6 @@ struct VolumeScanner {
     private mutating func addCorruption(_ offset: UInt64, _ expected: String, _ found: String) {
         if scan.corruption.last?.offset == offset { return }
         scan.corruption.append(
-            BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
+            Corruption(file: file.path, offset: offset, expected: expected, found: found))
     }
 }

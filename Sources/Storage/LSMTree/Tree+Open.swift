@@ -138,7 +138,7 @@ extension Tree {
         } else if let table = names.first(where: { TableName.fileID($0) != nil }) {
             // CURRENT is durable before the first table is made.
             throw .corrupt(
-                file: directory + "/" + ManifestFormat.currentName, offset: 0,
+                file: directory + "/" + ManifestFormat.currentName,
                 expected: "a manifest id, as there is a table \(table)", found: "no file")
         }
         let keyspaces = try openTables(store, contents)
@@ -184,7 +184,7 @@ extension Tree {
         for place in keyspaces.indices {
             if let disorder = keyspaces[place].addChecked(added[place]) {
                 throw .corrupt(
-                    file: store.path(disorder.metadata.fileID), offset: 0,
+                    file: store.path(disorder.metadata.fileID),
                     expected: "tables of a level that do not overlap", found: "an overlap")
             }
         }

@@ -66,22 +66,21 @@ extension Tree {
     /// ends the quarantine of tables that the disk reads again, and returns their paths.
     func acquitReadableTables() -> [String] {
         tables.compactMap { table in
-            guard
-                case .corrupt(let path, let offset, _, TableError.readError) = table.health
-                    .corruption,
-                (try? table.file?.read(1 << 20, at: offset)) != nil
+            guard case .corrupt(let corruption) = table.health.corruption,
+                corruption.found == TableError.readError,
+                (try? table.file?.read(1 << 20, at: corruption.offset)) != nil
             else { return nil }
             state.withLock { _ = $0.quarantined.remove(table.metadata.fileID) }
             table.health.acquit()
             compactor.trustsPurges = false
             wakeCompaction()
-            return path
+            return corruption.file
         }
     }
 
     /// True when a merge met what put a table into quarantine.
     func isQuarantined(_ error: TableError) -> Bool {
-        guard case .corrupt(let file, _, _, _) = error else { return false }
+        guard let file = error.corruption?.file else { return false }
         return state.withLock { state in
             state.quarantined.contains { store.path($0) == file }
         }

@@ -1,10 +1,8 @@
 package import Platform
 
 /// Why a log or a record file can't go on.
-package enum LogError: DiskErrorCarrier, Equatable, Sendable, CustomStringConvertible {
-    /// Bytes that had been durable can't be read: never cut, never guessed.
-    case corrupt(file: String, offset: UInt64, expected: String, found: String)
-    /// The disk refused.
+package enum LogError: StorageError {
+    case corrupt(Corruption)
     case disk(DiskError)
     /// An earlier write or sync failed; nothing written since can be trusted.
     case dead
@@ -15,26 +13,23 @@ package enum LogError: DiskErrorCarrier, Equatable, Sendable, CustomStringConver
 
     /// What was missing for bytes of which nothing was promised: the same may be tried again. A
     /// failed sync never may, whatever it says.
-    package var shortage: DiskError.Shortage? {
-        if case .disk(let error) = self { error.shortage } else { nil }
-    }
+    package var shortage: DiskError.Shortage? { diskError?.shortage }
 
     /// True when there is a ``shortage``, to be waited out.
     package var isWaitedOut: Bool { shortage != nil }
 
     /// Whether bytes that had been durable are wrong, gone or unreadable.
-    package var isDamage: Bool {
-        if case .corrupt = self { true } else { diskError?.isUnreadable ?? false }
+    package var isDamage: Bool { corruption != nil || diskError?.isUnreadable == true }
+
+    package var corruption: Corruption? {
+        if case .corrupt(let corruption) = self { corruption } else { nil }
     }
 
-    /// The disk's error, when it is one.
     package var diskError: DiskError? { if case .disk(let error) = self { error } else { nil } }
 
-    /// One line for people.
     package var description: String {
         switch self {
-        case .corrupt(let file, let offset, let expected, let found):
-            "\(file) is damaged at byte \(offset): expected \(expected), found \(found)"
+        case .corrupt(let corruption): corruption.description
         case .disk(let error): "\(error)"
         case .dead: "the log is dead: an earlier write or sync failed"
         case .released(let position): "\(position) was released"

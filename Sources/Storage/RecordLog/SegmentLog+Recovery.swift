@@ -44,8 +44,7 @@ extension SegmentLog {
     ///     about to write. The log keeps it: it must not keep the owner of the log alive.
     ///   - visit: sees every record in order. A segment header comes as type
     ///     ``RecordFormat/segmentHeaderType`` with the owner's bytes.
-    /// - Throws: ``LogError/corrupt(file:offset:expected:found:)`` when something durable can't be
-    ///   read.
+    /// - Throws: ``LogError/corrupt(_:)`` when something durable can't be read.
     package static func recover(
         fileSystem: any FileSystem, directory: String,
         options: SegmentLogOptions = SegmentLogOptions(), lane: (any Lane)? = nil,
@@ -125,7 +124,7 @@ package struct LogStart {
         if chain.isEmpty {
             if options.mayBeNew { return }
             throw .corrupt(
-                file: directory, offset: 0, expected: "the segments of a log that was in use",
+                file: directory, expected: "the segments of a log that was in use",
                 found: ids.isEmpty ? "none" : "only files that never held a record")
         }
         try readLast()
@@ -134,7 +133,7 @@ package struct LogStart {
             let id = oldest.header.previous
             guard ids.contains(id), var found = try open(id) else {
                 throw .corrupt(
-                    file: path(id), offset: 0,
+                    file: path(id),
                     expected: "the segment before \(path(oldest.header.segment))",
                     found: ids.contains(id) ? "no valid header" : "no file")
             }
@@ -165,13 +164,13 @@ package struct LogStart {
                 let header = SegmentHeader(payload), header.segment == id
             else {
                 throw .corrupt(
-                    file: path(id), offset: 0, expected: "a segment header of version 1",
+                    file: path(id), expected: "a segment header of version 1",
                     found: "type \(record.type), \(record.length) bytes")
             }
             return Found(header: header, file: file, mark: record.mark)
         case .unreadable(let expected, let found):
             if try scanner.proof(beyond: 0) != nil {
-                throw .corrupt(file: path(id), offset: 0, expected: expected, found: found)
+                throw .corrupt(file: path(id), expected: expected, found: found)
             }
             file.close()
             return nil

@@ -133,7 +133,7 @@ struct ReplicatorTests {
         do {
             _ = try TestNode(disk, groups: groups)
         } catch {
-            if case .corrupt(_, _, _, let found) = error { return found }
+            if let found = error.corruption?.found { return found }
             Issue.record("\(error)")
         }
         return nil

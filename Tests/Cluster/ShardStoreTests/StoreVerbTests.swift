@@ -141,8 +141,8 @@ import Testing
             try Self.open(disk, scheduler).close()
             Issue.record("it opens")
         } catch let error as ShardStoreError {
-            guard case .log(.corrupt(let file, _, _, _)) = error else { throw error }
-            #expect(file == "/data/log")
+            guard case .log(.corrupt(let corruption)) = error else { throw error }
+            #expect(corruption.file == "/data/log")
         }
     }
 

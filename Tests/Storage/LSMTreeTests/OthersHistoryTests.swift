@@ -32,7 +32,7 @@ import Testing
         let empty = files.copy()
         empty.setContents(path, [])
         let error = #expect(throws: TreeError.self) { try open(empty) }
-        guard case .corrupt(path, _, _, _) = error else {
+        guard error?.corruption?.file == path else {
             Issue.record("\(String(describing: error))")
             return
         }

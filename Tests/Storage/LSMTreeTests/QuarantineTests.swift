@@ -55,12 +55,12 @@ import Testing
             #expect(throws: TreeError.self) {
                 try stage.tree.snapshot().get(Harness.heads, key: [1, 0])
             })
-        guard case .corrupt(let file, let offset, let expected, let found) = bad else {
+        guard case .corrupt(let damage) = bad else {
             Issue.record("\(bad)")
             return
         }
-        #expect(file.hasSuffix(path) && offset == 0)
-        #expect(expected.contains("checksum") && !found.isEmpty)
+        #expect(damage.file.hasSuffix(path) && damage.offset == 0)
+        #expect(damage.expected.contains("checksum") && !damage.found.isEmpty)
         stage.scheduler.runUntilIdle()
         #expect(stage.damages.all == [bad])
         // A block that is sound, in the same table.
@@ -179,7 +179,7 @@ import Testing
                 let found = try stage.tree.snapshot().get(keyspace, key: key)
                 #expect(found == stage.model.rows[place][key])
             } catch {
-                guard case .corrupt(let file, _, _, _) = error else { throw error }
+                guard let file = error.corruption?.file else { throw error }
                 #expect(stage.files.contents(file) != nil)
                 stage.scheduler.runUntilIdle()
                 #expect(stage.tree.statistics.quarantined.contains { $0.corruption == error })

@@ -109,7 +109,7 @@ import Testing
         let round = tree.statistics.scrub.lastRound
         #expect(round?.findings == 1, "\(role) at \(offset) of \(path)")
         #expect(round?.tables == tables(files).count - 1)
-        guard case .corrupt(let file, _, _, _)? = damages.all.first else {
+        guard let file = damages.all.first?.corruption?.file else {
             Issue.record("\(role) at \(offset) of \(path): no damage is told")
             return
         }

@@ -121,7 +121,7 @@ import Testing
         let error = #expect(throws: TreeError.self) {
             try Harness.open(fileSystem, options, SimulatedScheduler(seed: 1))
         }
-        guard case .corrupt(_, _, _, "no file") = error else {
+        guard error?.corruption?.found == "no file" else {
             Issue.record("\(String(describing: error))")
             return
         }

@@ -243,8 +243,9 @@ struct SweptTree {
     private func check(_ error: TreeError, damaged: String?, _ comment: String) {
         guard let damaged else { return }
         switch error {
-        case .corrupt(let file, _, let expected, let found):
-            #expect(!expected.isEmpty && !found.isEmpty, "\(comment): \(error)")
+        case .corrupt(let corruption):
+            let (file, found) = (corruption.file, corruption.found)
+            #expect(!corruption.expected.isEmpty && !found.isEmpty, "\(comment): \(error)")
             // A manifest without its last record lists a table that a merge has replaced since.
             let isGone =
                 damaged.hasSuffix(ManifestFormat.ending) && disk.contents(file) == nil

@@ -94,7 +94,7 @@ import Testing
                 let disk = journal.disk.copy()
                 disk.setContents(path, Array(whole[..<boundary]))
                 let error = #expect(throws: LogError.self) { try Journal(disk) }
-                guard case .corrupt(path, _, _, _) = error else {
+                guard error?.corruption?.file == path else {
                     Issue.record("cut at \(boundary): \(String(describing: error))")
                     return
                 }
@@ -125,7 +125,7 @@ import Testing
         let corrupt = journal.disk.copy()
         corrupt.flipBit(path, offset: durable / 2, bit: 3)
         let error = #expect(throws: LogError.self) { try Journal(corrupt) }
-        guard case .corrupt(path, _, _, _) = error else {
+        guard error?.corruption?.file == path else {
             Issue.record("\(String(describing: error))")
             return
         }

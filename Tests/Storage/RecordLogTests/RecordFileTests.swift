@@ -109,9 +109,9 @@ import Testing
                     #expect(records.starts(with: seen) && summary.end <= UInt64(offset))
                     #expect(summary.end >= durable)
                 } catch {
-                    guard case .corrupt(let file, let place, _, _) = error else { throw error }
-                    #expect(file == "/m" && UInt64(offset) < durable)
-                    #expect(place <= UInt64(offset) && place % 8 == 0)
+                    guard case .corrupt(let damage) = error else { throw error }
+                    #expect(damage.file == "/m" && UInt64(offset) < durable)
+                    #expect(damage.offset <= UInt64(offset) && damage.offset % 8 == 0)
                 }
             }
         }

@@ -52,7 +52,7 @@ import Testing
                 if let first = seen.numbers.first { #expect(first <= world.released, "\(comment)") }
                 return false
             } catch {
-                guard case .corrupt(let file, _, _, _) = error else {
+                guard let file = error.corruption?.file else {
                     Issue.record("\(comment): \(error)")
                     return true
                 }

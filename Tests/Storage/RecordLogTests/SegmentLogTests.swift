@@ -126,8 +126,8 @@ import Testing
                     Self.check(seen, synced: 12, appended: 14, released: 0, "\(path) \(offset)")
                     if seen.numbers.count < 14 { cuts += 1 }
                 } catch {
-                    guard case .corrupt(let file, let place, _, _) = error else { throw error }
-                    #expect(file == path && place <= UInt64(offset))
+                    guard case .corrupt(let damage) = error else { throw error }
+                    #expect(damage.file == path && damage.offset <= UInt64(offset))
                 }
             }
             #expect(isLast == (cuts > 0), "only the last batch can look torn")
@@ -152,8 +152,8 @@ import Testing
                     _ = try LogWorld(disk: disk).recover()
                     Issue.record("a log without \(path) was accepted")
                 } catch {
-                    guard case .corrupt(let file, 0, _, _) = error else { throw error }
-                    #expect(file == path)
+                    guard case .corrupt(let damage) = error else { throw error }
+                    #expect(damage.file == path && damage.offset == 0)
                 }
             }
         }

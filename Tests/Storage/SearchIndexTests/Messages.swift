@@ -1,4 +1,5 @@
 import Bytes
+import Platform
 import TestSupport
 
 @testable import SearchIndex

@@ -44,7 +44,8 @@ struct SearchFormatTests {
         let bytes = DeadFormat.encode(dead, segment: 0x2A, version: 5)
         try Golden.check("three.dead", bytes)
         #expect(
-            try DeadFormat.decode(bytes, segment: 0x2A, version: 5, documents: 1000) == dead)
+            try DeadFormat.decode(bytes, path: "file", segment: 0x2A, version: 5, documents: 1000)
+                == dead)
     }
 
     @Test("a manifest is written as the page says")
@@ -58,7 +59,7 @@ struct SearchFormatTests {
             entries: [.init(summary: summary, deadVersion: 5, dead: 1)])
         let bytes = SearchManifestFormat.encode(manifest, tokens: Segments.tokens)
         try Golden.check("one.manifest", bytes)
-        let decoded = try SearchManifestFormat.decode(bytes)
+        let decoded = try SearchManifestFormat.decode(bytes, path: "file")
         #expect(decoded.manifest == manifest && decoded.tokens == Segments.tokens)
     }
 
@@ -88,16 +89,19 @@ struct SearchFormatTests {
             let list = change(DeadFormat.encode(dead, segment: 1, version: 2)) { _ in
                 Checksum.seed(file: 1, offset: 2)
             }
-            if let read = try? DeadFormat.decode(list, segment: 1, version: 2, documents: 200) {
+            if let read = try? DeadFormat.decode(
+                list, path: "file", segment: 1, version: 2, documents: 200)
+            {
                 let again = DeadFormat.encode(read, segment: 1, version: 2)
                 #expect(
-                    try DeadFormat.decode(again, segment: 1, version: 2, documents: 200) == read,
+                    try DeadFormat.decode(
+                        again, path: "file", segment: 1, version: 2, documents: 200) == read,
                     "seed \(seed)")
             }
             let bytes = change(SearchManifestFormat.encode(manifest, tokens: Segments.tokens)) {
                 Checksum.seed(file: 0, offset: UInt64($0))
             }
-            if let (read, tokens) = try? SearchManifestFormat.decode(bytes) {
+            if let (read, tokens) = try? SearchManifestFormat.decode(bytes, path: "file") {
                 #expect(
                     SearchManifestFormat.encode(read, tokens: tokens) == bytes, "seed \(seed)")
             }

@@ -207,7 +207,7 @@ struct SegmentOpeningTests {
             Issue.record("\(comment): it is not seen")
         } catch let error as SearchError {
             #expect(error.needsRebuild, "\(comment): \(error)")
-            guard case .corrupt(let file, _, _, _) = error else { return }
+            guard let file = error.corruption?.file else { return }
             #expect(file == "/index/0000000000000004.segment", "\(comment)")
         } catch {
             Issue.record("\(comment): \(error)")

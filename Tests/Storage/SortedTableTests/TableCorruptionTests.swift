@@ -68,11 +68,13 @@ struct TableCorruptionTests {
                 try readAll(file, model, withGets: bit % 16 == 5)
                 Issue.record("bit \(bit) flipped and nobody noticed")
             } catch {
-                guard case .corrupt(let path, let offset, _, _) = error else {
+                guard case .corrupt(let damage) = error else {
                     Issue.record("bit \(bit): \(error)")
                     continue
                 }
-                #expect(path == file.path && offset <= UInt64(bit / 8), "bit \(bit): \(error)")
+                #expect(
+                    damage.file == file.path && damage.offset <= UInt64(bit / 8),
+                    "bit \(bit): \(error)")
                 flips += 1
             }
         }

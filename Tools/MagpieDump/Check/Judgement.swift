@@ -60,7 +60,7 @@ struct Judgement {
         if !check.isSuperblockWhole {
             faults.append(
                 TreeError.corrupt(
-                    file: "\(data)/\(Superblock.name)", offset: 0, expected: "the node's identity",
+                    file: "\(data)/\(Superblock.name)", expected: "the node's identity",
                     found: "damage that a start mends from a copy"))
         }
         if !check.isOnlyCopy, let (_, why) = try Rebuild.noted(in: data, seams: seams) {
@@ -79,10 +79,8 @@ struct Judgement {
 
     /// Whether the manifest ends before the log begins, although no record of it is damaged.
     var blamesManifest: Bool {
-        guard case .tree(.corrupt(let file, _, _, _)) = faults.last as? ShardStoreError else {
-            return false
-        }
-        return file == data + "/tree"
+        guard case .tree(let error) = faults.last as? ShardStoreError else { return false }
+        return error.corruption?.file == data + "/tree"
     }
 
     /// Set if the start refuses because tables are ahead of both the manifest and the log.

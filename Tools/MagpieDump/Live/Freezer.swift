@@ -128,7 +128,7 @@ struct Freezer {
             let id = Places.id(Places.name(file.path), ending: ".log") ?? 0
             _ = try RecordFileReader.readAll(file, id: id) { _, _, _ in }
         } catch {
-            if case .corrupt(_, let offset, _, _) = error { return offset }
+            return error.corruption?.offset
         }
         return nil
     }

@@ -87,10 +87,7 @@ struct ReportPage {
         var notes = ["Made \(UTCTime(ms: LinuxClock().wallMilliseconds()))."]
         if let data {
             notes.append("State: \(LockState(of: data, places.fileSystem).words).")
-            let teller = Report(
-                isJSON: false, notes: { notes.append($0.trimmingPrefix("note: ") + ".") },
-                sink: { _ in })
-            teller.noteLogTail(around: data, places)
+            if let note = places.logTailNote(around: data) { notes.append(note + ".") }
         }
         return notes + [
             inspector.keys.text == nil

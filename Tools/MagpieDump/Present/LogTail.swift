@@ -127,16 +127,21 @@ struct LogTail {
     }
 }
 
-extension Report {
-    /// Tells the user of a command that reads only tables what those lack.
-    func noteLogTail(around path: String, _ places: Places) {
-        guard let data = places.dataDirectory(around: path),
-            let count = try? LogTail(of: data, places: places, report: .silent).count, count > 0
-        else { return }
+extension Places {
+    /// What the tables around a path lack, for the user of a command that reads only tables.
+    func logTailNote(around path: String) -> String? {
+        guard let data = dataDirectory(around: path),
+            let count = try? LogTail(of: data, places: self, report: .silent).count, count > 0
+        else { return nil }
         let remedy =
-            places.has(data + "/STORE")
-            ? "closing the store" : "`magpie admin flush` on the running node"
-        note(
-            "\(counted(count, "entry is", "entries are")) only in the log: \(remedy) writes tables")
+            has(data + "/STORE") ? "closing the store" : "`magpie admin flush` on the running node"
+        return
+            "\(counted(count, "entry is", "entries are")) only in the log: \(remedy) writes tables"
+    }
+}
+
+extension Report {
+    func noteLogTail(around path: String, _ places: Places) {
+        if let text = places.logTailNote(around: path) { note(text) }
     }
 }

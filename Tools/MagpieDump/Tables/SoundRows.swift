@@ -1,3 +1,4 @@
+import Platform
 import SortedTable
 
 /// Walks the rows of a table. It reports each damaged block that it meets, and reads on behind it.
@@ -39,7 +40,7 @@ struct SoundRows {
 
     /// An error without an offset may stand for any of the damaged blocks.
     private static func blocks(of error: any Error, among damaged: Set<UInt64>) -> Set<UInt64> {
-        guard case TableError.corrupt(_, let offset, _, _) = error,
+        guard let offset = (error as? TableError)?.corruption?.offset,
             let block = damaged.filter({ $0 <= offset }).max()
         else { return damaged }
         return [block]

@@ -162,18 +162,18 @@ package struct StoreReader {
             }
         } catch {
             // Damage inside a segment names that segment. A gap names the whole log.
-            guard case .corrupt(path, _, _, _) = error, try !fileSystem.listIfPresent(path).isEmpty
+            guard error.corruption?.file == path, try !fileSystem.listIfPresent(path).isEmpty
             else { throw error }
             let current = directory + "/tree/CURRENT"
             guard try fileSystem.exists(current) else {
                 throw TreeError.corrupt(
-                    file: current, offset: 0, expected: "the tree that the log continues",
+                    file: current, expected: "the tree that the log continues",
                     found: "neither a manifest nor tables")
             }
             guard tree.foundUnlistedTables else { throw error }
         }
         throw TreeError.corrupt(
-            file: directory + "/tree", offset: 0, expected: "a manifest that reaches up to the log",
+            file: directory + "/tree", expected: "a manifest that reaches up to the log",
             found: "one that ends earlier, and tables that it does not list")
     }
 

@@ -134,8 +134,8 @@ final class SideCopies: Sendable {
     private var damagedFiles: [String] {
         let quarantined = store.tree.hasCorruption ? store.tree.statistics.quarantined : []
         let tables = quarantined.compactMap { table -> String? in
-            guard case .corrupt(let file, _, _, _) = table.corruption else { return nil }
-            return file
+            guard case .corrupt(let corruption) = table.corruption else { return nil }
+            return corruption.file
         }
         return (tables + media.damagedVolumes).map {
             $0.split(separator: "/").suffix(2).joined(separator: "/")

@@ -144,8 +144,7 @@ extension TreeError {
     init(_ error: LogError, file: String) {
         switch error {
         case .disk(let error): self = .disk(error)
-        case .corrupt(let file, let offset, let expected, let found):
-            self = .corrupt(file: file, offset: offset, expected: expected, found: found)
+        case .corrupt(let corruption): self = .corrupt(corruption)
         case .dead:
             self = .disk(DiskError(.closed, "append", file))
         case .released(let position):

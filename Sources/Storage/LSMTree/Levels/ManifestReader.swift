@@ -18,7 +18,7 @@ package enum ManifestReader {
         guard let bytes else { return nil }
         guard let id = ManifestFormat.currentID(bytes) else {
             throw .corrupt(
-                file: path, offset: 0, expected: "a manifest id and its checksum",
+                file: path, expected: "a manifest id and its checksum",
                 found: "\(bytes.count) other bytes")
         }
         return id
@@ -41,7 +41,7 @@ package enum ManifestReader {
             file = try fileSystem.open(path, .read)
         } catch {
             guard error.reason == .notFound else { throw .disk(error) }
-            throw .corrupt(file: path, offset: 0, expected: "a manifest", found: "no file")
+            throw .corrupt(file: path, expected: "a manifest", found: "no file")
         }
         defer { file.close() }
         var refusal: TreeError?
@@ -131,7 +131,7 @@ extension ManifestContents {
             }
         }
         guard contents.isOpened else {
-            throw .corrupt(file: path, offset: 0, expected: "the opening records", found: "the end")
+            throw .corrupt(file: path, expected: "the opening records", found: "the end")
         }
         self = contents
     }
@@ -140,7 +140,7 @@ extension ManifestContents {
     func loss(comparedWith copy: ManifestContents?, path: String) -> TreeError? {
         guard let copy, progress < copy.progress else { return nil }
         return .corrupt(
-            file: path, offset: 0, expected: "all records that \(ManifestCopy.name) has",
+            file: path, expected: "all records that \(ManifestCopy.name) has",
             found: "a manifest that ends earlier")
     }
 }

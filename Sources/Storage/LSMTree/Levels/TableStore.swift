@@ -83,7 +83,7 @@ final class TableStore: Sendable {
                 let handle = try open(summary, file.get())
                 guard handle.reader.properties == summary.properties else {
                     throw .corrupt(
-                        file: path(summary.fileID), offset: 0,
+                        file: path(summary.fileID),
                         expected: "the properties in the manifest", found: "others")
                 }
                 return handle
@@ -114,13 +114,12 @@ final class TableStore: Sendable {
             guard error.reason == .notFound else { throw TableError(reading: error, at: 0) }
             // The manifest is older than the files: its end is corrupt, or a file was removed.
             throw .corrupt(
-                file: path(summary.fileID), offset: 0, expected: "a table that the manifest lists",
+                file: path(summary.fileID), expected: "a table that the manifest lists",
                 found: "no file")
         }
         if size != summary.bytes {
             throw .corrupt(
-                file: file.path, offset: 0, expected: "\(summary.bytes) bytes",
-                found: "\(size) bytes")
+                file: file.path, expected: "\(summary.bytes) bytes", found: "\(size) bytes")
         }
         let count = min(size, Self.endBytes)
         file.prefetch(Int(count), at: size - count)

@@ -96,7 +96,7 @@ package struct RepairHistory {
         }
         guard contents.isOpened else {
             let why = TreeError.corrupt(
-                file: path, offset: 0, expected: "the opening records", found: "the end")
+                file: path, expected: "the opening records", found: "the end")
             unreadable.append((ManifestFormat.name(id), end ?? why))
             return
         }

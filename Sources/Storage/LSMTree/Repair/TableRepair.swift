@@ -38,7 +38,7 @@ package struct TableRepair {
             let (id, damage) = (table.metadata.fileID, try TableDamage(table.reader))
             let path = tree.store.path(id)
             table.health.condemn(
-                .corrupt(file: path, offset: 0, expected: "a table", found: "damage"))
+                .corrupt(file: path, expected: "a table", found: "damage"))
             badBlocks[id] = damage.blocks
             holes += damage.holes.map(table.metadata.keys).map {
                 Hole(

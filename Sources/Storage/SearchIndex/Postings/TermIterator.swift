@@ -169,7 +169,7 @@ struct TermIterator {
     }
 
     private func corruption(_ place: UnsafeRawPointer, _ expected: String) -> SearchError {
-        Corruption(reader.offset(place), expected, "corrupt bytes").error(in: reader.path)
+        reader.corruption(reader.offset(place), expected, "corrupt bytes")
     }
 }
 

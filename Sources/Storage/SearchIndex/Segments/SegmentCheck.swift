@@ -19,11 +19,7 @@ struct SegmentCheck {
     /// Throws at the first thing that is wrong.
     static func check(_ reader: SegmentReader) throws(SearchError) {
         var check = SegmentCheck(reader)
-        do throws(Corruption) {
-            try check.checkDocuments()
-        } catch {
-            throw error.error(in: reader.path)
-        }
+        try check.checkDocuments()
         try check.checkTerms()
     }
 
@@ -34,11 +30,11 @@ struct SegmentCheck {
     private func expect(
         _ holds: Bool, _ section: SegmentFormat.Section, _ expected: String,
         _ found: @autoclosure () -> String
-    ) throws(Corruption) {
-        if !holds { throw Corruption(place(section), expected, found()) }
+    ) throws(SearchError) {
+        if !holds { throw reader.corruption(place(section), expected, found()) }
     }
 
-    private mutating func checkDocuments() throws(Corruption) {
+    private mutating func checkDocuments() throws(SearchError) {
         var lastKey: DocumentKey?
         var words: UInt64 = 0
         var low = UInt64.max
@@ -84,51 +80,46 @@ struct SegmentCheck {
         while try iterator.advance() {
             let postings = iterator.postings
             let isFirst = iterator.next % SegmentFormat.dictionaryTerms == 1
-            do throws(Corruption) {
-                if let before = previousTerm {
-                    try expect(
-                        before.lexicographicallyPrecedes(iterator.term), .dictionary,
-                        "ascending terms", Hex.encode(iterator.term))
-                    // `TermIterator.find` compares by what entries share.
-                    let common = zip(before, iterator.term).prefix { $0 == $1 }.count
-                    try expect(
-                        iterator.shared == (isFirst ? 0 : common), .dictionary,
-                        "all common bytes shared", Hex.encode(iterator.term))
-                }
+            if let before = previousTerm {
                 try expect(
-                    !iterator.term.isEmpty, .dictionary, "terms with bytes", "an empty one")
-                if postings.documents > SegmentFormat.inlineDocumentsMax {
-                    try expect(
-                        postings.list == listEnd, .postings, "lists without gaps",
-                        "one at \(reader.offset(postings.list))")
-                    listEnd = postings.list + postings.bytes
-                }
-                if FilterTerm.isFilter(iterator.term) {
-                    try checkFilter(iterator.term, postings)
-                } else {
-                    try ListCheck.check(postings, in: reader) { _ in true }
-                }
-            } catch {
-                throw error.error(in: reader.path)
+                    before.lexicographicallyPrecedes(iterator.term), .dictionary,
+                    "ascending terms", Hex.encode(iterator.term))
+                // `TermIterator.find` compares by what entries share.
+                let common = zip(before, iterator.term).prefix { $0 == $1 }.count
+                try expect(
+                    iterator.shared == (isFirst ? 0 : common), .dictionary,
+                    "all common bytes shared", Hex.encode(iterator.term))
+            }
+            try expect(
+                !iterator.term.isEmpty, .dictionary, "terms with bytes", "an empty one")
+            if postings.documents > SegmentFormat.inlineDocumentsMax {
+                try expect(
+                    postings.list == listEnd, .postings, "lists without gaps",
+                    "one at \(reader.offset(postings.list))")
+                listEnd = postings.list + postings.bytes
+            }
+            if FilterTerm.isFilter(iterator.term) {
+                try checkFilter(iterator.term, postings)
+            } else {
+                try ListCheck.check(postings, in: reader) { _ in true }
             }
             previousTerm = iterator.term
         }
         let left = unlisted.senders + unlisted.flags
         if left.contains(where: { $0 > 0 }) {
-            throw Corruption(place(.dictionary), "a list of each sender and flag", "one without")
-                .error(in: reader.path)
+            throw reader.corruption(
+                place(.dictionary), "a list of each sender and flag", "one without")
         }
         let section = reader.section(.postings)
         if let base = section.baseAddress, listEnd != base + section.count {
-            throw Corruption(reader.offset(listEnd), "the end of the lists", "more bytes")
-                .error(in: reader.path)
+            throw reader.corruption(reader.offset(listEnd), "the end of the lists", "more bytes")
         }
     }
 
     /// A list says the same as the column when it has as many documents, all of them right.
     private mutating func checkFilter(
         _ term: [UInt8], _ postings: TermPostings
-    ) throws(Corruption) {
+    ) throws(SearchError) {
         let reader = reader
         var wanted = 0
         switch FilterTerm(term) {
@@ -146,7 +137,8 @@ struct SegmentCheck {
                 reader.flags($0) & flag.rawValue != 0
             }
         case nil:
-            throw Corruption(place(.dictionary), "a word, a sender or a flag", Hex.encode(term))
+            throw reader.corruption(
+                place(.dictionary), "a word, a sender or a flag", Hex.encode(term))
         }
         try expect(
             postings.documents == wanted, .dictionary, "a list of \(wanted) documents",
@@ -166,7 +158,7 @@ private struct ListCheck {
     /// Throws when the list is not as the format says, or has a document that does not belong.
     static func check(
         _ postings: TermPostings, in reader: SegmentReader, _ belongs: @escaping (UInt32) -> Bool
-    ) throws(Corruption) {
+    ) throws(SearchError) {
         var check = ListCheck(reader, hasPositions: postings.hasPositions, belongs)
         let bytes = UnsafeRawBufferPointer(start: postings.list, count: postings.bytes)
         var input = ByteReader(bytes)
@@ -174,7 +166,7 @@ private struct ListCheck {
             try check.list(&input, postings)
             try input.expectEnd()
         } catch {
-            throw Corruption(
+            throw reader.corruption(
                 reader.offset(postings.list) + UInt64(input.offset),
                 "a list of \(postings.documents) documents", "\(error)")
         }

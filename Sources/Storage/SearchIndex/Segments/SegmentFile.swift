@@ -3,17 +3,15 @@ internal import Platform
 
 /// Checks the file of a segment against its checksums, through one small buffer.
 struct SegmentFile {
-    private let file: any File
-    private let fileID: UInt64
+    let file: any File
+    let fileID: UInt64
 
-    /// Reads all of it; what its footer says, and its size.
-    static func check(
-        _ file: any File, fileID: UInt64
-    ) throws(SearchError) -> (footer: SegmentFooter, bytes: UInt64) {
-        let size = try SearchError.whileReading(file.path) { () throws(DiskError) in
-            try file.size()
-        }
-        return (try SegmentFile(file: file, fileID: fileID).check(size), size)
+    var path: String { file.path }
+
+    /// Reads all of it, and returns its footer and its size.
+    func check() throws(SearchError) -> (footer: SegmentFooter, bytes: UInt64) {
+        let size = try SearchError.whileReading(path) { () throws(DiskError) in try file.size() }
+        return (try check(size), size)
     }
 
     private func check(_ size: UInt64) throws(SearchError) -> SegmentFooter {
@@ -51,17 +49,9 @@ struct SegmentFile {
 
     /// The footer, of which the sections lie in order and before it.
     private func decode(_ bytes: [UInt8], at offset: UInt64) throws(SearchError) -> SegmentFooter {
-        let footer: SegmentFooter
-        do throws(Corruption) {
-            let result = bytes.withUnsafeBytes { raw in
-                Result { () throws(Corruption) in
-                    try SegmentFooter.decode(raw, fileID: fileID, at: offset)
-                }
-            }
-            footer = try result.get()
-        } catch {
-            throw error.error(in: file.path)
-        }
+        let footer = try bytes.withUnsafeBytes { raw in
+            Result { () throws(SearchError) in try SegmentFooter.decode(raw, of: self, at: offset) }
+        }.get()
         var last: UInt64 = 0
         for end in footer.ends {
             guard end >= last, end <= offset else {
@@ -95,7 +85,7 @@ struct SegmentFile {
         }
     }
 
-    private func corruption(_ offset: UInt64, _ expected: String, _ found: String) -> SearchError {
-        Corruption(offset, expected, found).error(in: file.path)
+    func corruption(_ offset: UInt64, _ expected: String, _ found: String) -> SearchError {
+        .corrupt(file: path, offset: offset, expected: expected, found: found)
     }
 }

@@ -74,10 +74,11 @@ struct SegmentFooter: Equatable, Sendable {
 
     /// The footer in `bytes`, or what is wrong with it.
     static func decode(
-        _ bytes: UnsafeRawBufferPointer, fileID: UInt64, at offset: UInt64
-    ) throws(Corruption) -> SegmentFooter {
+        _ bytes: UnsafeRawBufferPointer, of file: SegmentFile, at offset: UInt64
+    ) throws(SearchError) -> SegmentFooter {
+        let fileID = file.fileID
         guard bytes.count == Self.bytes else {
-            throw Corruption(offset, "a footer", "\(bytes.count) bytes")
+            throw file.corruption(offset, "a footer", "\(bytes.count) bytes")
         }
         func word(_ at: Int) -> UInt64 {
             UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: at, as: UInt64.self))
@@ -85,16 +86,18 @@ struct SegmentFooter: Equatable, Sendable {
         func half(_ at: Int) -> UInt32 {
             UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: at, as: UInt32.self))
         }
-        func expect(_ at: Int, _ name: String, _ expected: UInt64) throws(Corruption) {
+        func expect(_ at: Int, _ name: String, _ expected: UInt64) throws(SearchError) {
             if word(at) == expected { return }
-            throw Corruption(offset + UInt64(at), "\(name) \(expected)", "\(word(at))")
+            throw file.corruption(offset + UInt64(at), "\(name) \(expected)", "\(word(at))")
         }
         try expect(152, "magic", SegmentFormat.magic)
         try expect(64, "file id", fileID)
         let seed = Checksum.seed(file: fileID, offset: offset)
         let checked = UnsafeRawBufferPointer(rebasing: bytes[..<144])
         try expect(144, "footer checksum", Checksum.xxh3(checked, seed: seed))
-        if half(124) != SegmentFormat.version { throw Corruption(offset + 124, version: half(124)) }
+        if half(124) != SegmentFormat.version {
+            throw .otherFormat(file: file.path, version: half(124))
+        }
         try expect(120, "zero and version", UInt64(SegmentFormat.version) << 32)
         try expect(128, "zero", 0)
         let footer = SegmentFooter(
@@ -103,34 +106,6 @@ struct SegmentFooter: Equatable, Sendable {
             timeUnit: word(104), tokens: TokenVersion(tokenizer: half(112), unicode: half(116)),
             tableChecksum: word(136))
         return footer
-    }
-}
-
-/// What was found where it should not be; the reader adds the file.
-struct Corruption: Error, Equatable, Sendable {
-    let offset: UInt64
-    let expected: String
-    let found: String
-    /// The version of the format, when the bytes are sound but of another one.
-    let version: UInt32?
-
-    init(_ offset: UInt64, _ expected: String, _ found: String) {
-        self.offset = offset
-        self.expected = expected
-        self.found = found
-        version = nil
-    }
-
-    init(_ offset: UInt64, version: UInt32) {
-        self.offset = offset
-        expected = "the version of the format that is written now"
-        found = "version \(version)"
-        self.version = version
-    }
-
-    func error(in file: String) -> SearchError {
-        if let version { return .otherFormat(file: file, version: version) }
-        return .corrupt(file: file, offset: offset, expected: expected, found: found)
     }
 }
 

@@ -108,10 +108,8 @@ package struct SegmentMerger {
             let reader = inputs[input].reader
             let sender = Int(clamping: reader.senderIndex(document))
             guard sender < senderNumbers[input].count, lastKey.map({ $0 < key }) ?? true else {
-                throw Corruption(
-                    0, "documents in order, each with a sender", "document \(document)"
-                )
-                .error(in: reader.path)
+                throw reader.corruption(
+                    0, "documents in order, each with a sender", "document \(document)")
             }
             try writer.append(
                 key: key, time: reader.time(document), senderIndex: senderNumbers[input][sender],
@@ -162,8 +160,7 @@ package struct SegmentMerger {
             for index in sharers {
                 isLive[index] = try iterators[index].advance()
                 guard !isLive[index] || Self.compare(term, iterators[index].term) < 0 else {
-                    throw Corruption(0, "ascending terms", "one out of order")
-                        .error(in: inputs[index].reader.path)
+                    throw inputs[index].reader.corruption(0, "ascending terms", "one out of order")
                 }
             }
         }

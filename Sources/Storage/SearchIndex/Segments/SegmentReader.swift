@@ -89,33 +89,42 @@ package final class SegmentReader: @unchecked Sendable {
     package static func open(
         file: any File, fileID: UInt64
     ) throws(SearchError) -> SegmentReader {
-        let (footer, size) = try SegmentFile.check(file, fileID: fileID)
+        let source = SegmentFile(file: file, fileID: fileID)
+        let (footer, size) = try source.check()
         let path = file.path
         let mapped = try SearchError.whileReading(path) { () throws(DiskError) in try file.map() }
-        do throws(Corruption) {
-            let bytes = mapped.bytes
-            guard bytes.count == Int(size), let memory = bytes.baseAddress else {
-                throw Corruption(0, "\(size) bytes", "\(bytes.count)")
-            }
-            try checkTables(bytes, footer)
-            return SegmentReader(
-                mapped: mapped, memory: memory, path: path, footer: footer, bytes: size)
-        } catch {
-            throw error.error(in: path)
+        let bytes = mapped.bytes
+        guard bytes.count == Int(size), let memory = bytes.baseAddress else {
+            throw source.corruption(0, "\(size) bytes", "\(bytes.count)")
         }
+        try source.checkTables(bytes, footer)
+        return SegmentReader(
+            mapped: mapped, memory: memory, path: path, footer: footer, bytes: size)
     }
+
+    func corruption(_ offset: UInt64, _ expected: String, _ found: String) -> SearchError {
+        .corrupt(file: path, offset: offset, expected: expected, found: found)
+    }
+
+    /// The error for a cursor that met corrupt bytes in this list.
+    func corruptList(_ postings: TermPostings) -> SearchError {
+        corruption(offset(postings.list), "a list as the format says", "a corrupt one")
+    }
+
+    /// The same when it is not known which list is corrupt.
+    var corruptLists: SearchError { corruption(0, "lists as the format says", "a corrupt one") }
 }
 
 // What must hold for numbers of the file to be addresses.
-extension SegmentReader {
-    private static func checkTables(
+extension SegmentFile {
+    fileprivate func checkTables(
         _ bytes: UnsafeRawBufferPointer, _ footer: SegmentFooter
-    ) throws(Corruption) {
+    ) throws(SearchError) {
         let documents = Int(footer.documents)
         guard documents > 0, documents <= SegmentFormat.documentsMax, footer.timeUnit > 0,
             footer.minTime <= footer.maxTime
         else {
-            throw Corruption(UInt64(bytes.count), "documents, times and a unit of time", "none")
+            throw corruption(UInt64(bytes.count), "documents, times and a unit of time", "none")
         }
         var start = 0
         var tables: [UnsafeRawBufferPointer] = []
@@ -132,9 +141,9 @@ extension SegmentReader {
         func table(_ section: SegmentFormat.Section) -> UnsafeRawBufferPointer {
             tables[section.rawValue]
         }
-        func expect(_ section: SegmentFormat.Section, _ size: Int) throws(Corruption) {
+        func expect(_ section: SegmentFormat.Section, _ size: Int) throws(SearchError) {
             if table(section).count == size { return }
-            throw Corruption(
+            throw corruption(
                 place(section), "\(size) bytes of \(section)", "\(table(section).count)")
         }
         try expect(.blocks, blocks * SegmentFormat.blockEntryBytes)
@@ -144,7 +153,7 @@ extension SegmentReader {
         let conversations = table(.conversations).count / SegmentFormat.conversationBytes
         try expect(.conversations, conversations * SegmentFormat.conversationBytes)
         guard conversations > 0, !table(.senders).isEmpty else {
-            throw Corruption(place(.conversations), "conversations and senders", "none")
+            throw corruption(place(.conversations), "conversations and senders", "none")
         }
         try checkBlocks(table(.blocks), documents, table(.documents).count, place(.blocks))
         try checkConversations(table(.conversations), documents, place(.conversations))
@@ -152,32 +161,32 @@ extension SegmentReader {
             table(.terms), table(.dictionary).count, table(.postings).count, place(.terms))
     }
 
-    private static func checkBlocks(
+    private func checkBlocks(
         _ table: UnsafeRawBufferPointer, _ documents: Int, _ runBytes: Int, _ place: UInt64
-    ) throws(Corruption) {
+    ) throws(SearchError) {
         var expected = 0
         for at in stride(from: 0, to: table.count, by: SegmentFormat.blockEntryBytes) {
             let start = Int(table.loadUnaligned(fromByteOffset: at, as: UInt32.self))
             guard start == expected else {
-                throw Corruption(place + UInt64(at), "runs at \(expected)", "\(start)")
+                throw corruption(place + UInt64(at), "runs at \(expected)", "\(start)")
             }
             let left = documents - at / SegmentFormat.blockEntryBytes * 128
             for column in 0..<4 {
                 let width = Int(table[at + 4 + column])
                 guard BitPacking.isRunWidth(width) else {
-                    throw Corruption(place + UInt64(at + 4), "a width", "\(width)")
+                    throw corruption(place + UInt64(at + 4), "a width", "\(width)")
                 }
                 expected += BitPacking.runBytes(count: min(128, left), width: width)
             }
         }
         guard expected == runBytes else {
-            throw Corruption(place, "\(runBytes) bytes of runs", "\(expected)")
+            throw corruption(place, "\(runBytes) bytes of runs", "\(expected)")
         }
     }
 
-    private static func checkConversations(
+    private func checkConversations(
         _ table: UnsafeRawBufferPointer, _ documents: Int, _ place: UInt64
-    ) throws(Corruption) {
+    ) throws(SearchError) {
         var lastID: SearchID?
         var lastFirst = -1
         for at in stride(from: 0, to: table.count, by: SegmentFormat.conversationBytes) {
@@ -188,7 +197,7 @@ extension SegmentReader {
             guard lastID.map({ $0 < id }) ?? true, first > lastFirst, first < documents,
                 at > 0 || first == 0
             else {
-                throw Corruption(
+                throw corruption(
                     place + UInt64(at), "ascending conversations", "one out of order")
             }
             lastID = id
@@ -196,10 +205,10 @@ extension SegmentReader {
         }
     }
 
-    private static func checkTerms(
+    private func checkTerms(
         _ table: UnsafeRawBufferPointer, _ dictionaryBytes: Int, _ postingsBytes: Int,
         _ place: UInt64
-    ) throws(Corruption) {
+    ) throws(SearchError) {
         var lastStart = -1
         var lastList: UInt64 = 0
         for at in stride(from: 0, to: table.count, by: SegmentFormat.termEntryBytes) {
@@ -207,20 +216,9 @@ extension SegmentReader {
             let list = table.loadUnaligned(fromByteOffset: at + 4, as: UInt64.self)
             guard start > lastStart, start < dictionaryBytes, at > 0 || start == 0,
                 list >= lastList, list <= UInt64(postingsBytes)
-            else { throw Corruption(place + UInt64(at), "ascending terms", "one out of order") }
+            else { throw corruption(place + UInt64(at), "ascending terms", "one out of order") }
             lastStart = start
             lastList = list
         }
-    }
-
-    /// The error for a cursor that met corrupt bytes in this list.
-    func corruptList(_ postings: TermPostings) -> SearchError {
-        Corruption(offset(postings.list), "a list as the format says", "a corrupt one")
-            .error(in: path)
-    }
-
-    /// The same when it is not known which list is corrupt.
-    var corruptLists: SearchError {
-        Corruption(0, "lists as the format says", "a corrupt one").error(in: path)
     }
 }

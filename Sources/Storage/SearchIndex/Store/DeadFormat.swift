@@ -1,4 +1,5 @@
 internal import Bytes
+internal import Platform
 
 /// Documents of one segment that are not to be found any more.
 package struct DeadDocuments: Equatable, Sendable {
@@ -85,14 +86,18 @@ enum DeadFormat {
     }
 
     static func decode(
-        _ bytes: [UInt8], segment: UInt64, version: UInt64, documents: Int
-    ) throws(Corruption) -> DeadDocuments {
-        guard bytes.count >= 48 else { throw Corruption(0, "at least 48 bytes", "\(bytes.count)") }
+        _ bytes: [UInt8], path: String, segment: UInt64, version: UInt64, documents: Int
+    ) throws(SearchError) -> DeadDocuments {
+        guard bytes.count >= 48 else {
+            throw .corrupt(file: path, expected: "at least 48 bytes", found: "\(bytes.count)")
+        }
         let body = Array(bytes[..<(bytes.count - 8)])
         let checksum = Checksum.xxh3(body, seed: Checksum.seed(file: segment, offset: version))
         let stored = bytes[(bytes.count - 8)...].reversed().reduce(0) { $0 << 8 | UInt64($1) }
         guard stored == checksum else {
-            throw Corruption(UInt64(body.count), "checksum \(checksum)", "\(stored)")
+            throw .corrupt(
+                file: path, offset: UInt64(body.count), expected: "checksum \(checksum)",
+                found: "\(stored)")
         }
         do {
             return try ByteReader.readAll(body) { reader in
@@ -119,7 +124,8 @@ enum DeadFormat {
                 return dead
             }
         } catch {
-            throw Corruption(0, "dead documents of segment \(segment)", "\(error)")
+            throw .corrupt(
+                file: path, expected: "dead documents of segment \(segment)", found: "\(error)")
         }
     }
 }

@@ -131,12 +131,8 @@ package struct IndexInspection {
         files: any FileSystem, path: String, segment: UInt64, version: UInt64
     ) throws(SearchError) -> DeadDocuments {
         let bytes = try SearchStore.read(files, path, max: 1 << 33)
-        do throws(Corruption) {
-            return try DeadFormat.decode(
-                bytes, segment: segment, version: version,
-                documents: DeadFormat.storedDocuments(bytes))
-        } catch {
-            throw error.error(in: path)
-        }
+        return try DeadFormat.decode(
+            bytes, path: path, segment: segment, version: version,
+            documents: DeadFormat.storedDocuments(bytes))
     }
 }

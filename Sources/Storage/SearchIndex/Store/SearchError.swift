@@ -1,10 +1,8 @@
 package import Platform
 
 /// Why an index could not be written or read.
-package indirect enum SearchError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// The bytes at `offset` of `file` (its path) are not what the format says.
-    case corrupt(file: String, offset: UInt64, expected: String, found: String)
-    /// The disk failed.
+package indirect enum SearchError: StorageError {
+    case corrupt(Corruption)
     case disk(DiskError)
     /// The index was made with another tokenizer.
     case outdated(found: TokenVersion)
@@ -13,13 +11,16 @@ package indirect enum SearchError: Error, Equatable, Sendable, CustomStringConve
     /// More than one file can number: of what, and how many at most.
     case tooLarge(what: String, max: UInt64)
 
-    /// One line for people.
+    package var corruption: Corruption? {
+        if case .corrupt(let corruption) = self { corruption } else { nil }
+    }
+
+    package var diskError: DiskError? { if case .disk(let error) = self { error } else { nil } }
+
     package var description: String {
         switch self {
-        case .corrupt(let file, let offset, let expected, let found):
-            "corrupt index file \(file) at offset \(offset): expected \(expected), found \(found)"
-        case .disk(let error):
-            error.description
+        case .corrupt(let corruption): corruption.description
+        case .disk(let error): error.description
         case .outdated(let found):
             "index of tokenizer \(found.tokenizer), Unicode \(found.unicode)"
         case .otherFormat(let file, let version):
@@ -56,7 +57,7 @@ package indirect enum SearchError: Error, Equatable, Sendable, CustomStringConve
     /// What an error of reading a file of an index means.
     static func reading(_ path: String, _ error: DiskError) -> SearchError {
         if error.reason != .inputOutput { return .disk(error) }
-        return .corrupt(file: path, offset: 0, expected: readable, found: "\(error)")
+        return .corrupt(file: path, expected: readable, found: "\(error)")
     }
 
     private static let readable: String = "readable bytes"
@@ -68,7 +69,7 @@ package indirect enum SearchError: Error, Equatable, Sendable, CustomStringConve
         do {
             return try read()
         } catch {
-            guard case .corrupt(_, _, readable, _) = error else { throw error }
+            guard error.corruption?.expected == readable else { throw error }
         }
         files.waitForDevice()
         return try read()

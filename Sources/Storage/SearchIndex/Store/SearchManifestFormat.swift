@@ -1,4 +1,5 @@
 internal import Bytes
+internal import Platform
 
 /// The content of a manifest.
 struct SearchManifest: Equatable, Sendable {
@@ -60,23 +61,27 @@ enum SearchManifestFormat {
     }
 
     static func decode(
-        _ bytes: [UInt8]
-    ) throws(Corruption) -> (manifest: SearchManifest, tokens: TokenVersion) {
-        guard bytes.count >= 56 else { throw Corruption(0, "at least 56 bytes", "\(bytes.count)") }
+        _ bytes: [UInt8], path: String
+    ) throws(SearchError) -> (manifest: SearchManifest, tokens: TokenVersion) {
+        guard bytes.count >= 56 else {
+            throw .corrupt(file: path, expected: "at least 56 bytes", found: "\(bytes.count)")
+        }
         let body = Array(bytes[..<(bytes.count - 8)])
         let seed = Checksum.seed(file: 0, offset: UInt64(bytes.count))
         let checksum = Checksum.xxh3(body, seed: seed)
         let stored = bytes[(bytes.count - 8)...].reversed().reduce(0) { $0 << 8 | UInt64($1) }
         guard stored == checksum else {
-            throw Corruption(UInt64(body.count), "checksum \(checksum)", "\(stored)")
+            throw .corrupt(
+                file: path, offset: UInt64(body.count), expected: "checksum \(checksum)",
+                found: "\(stored)")
         }
         // One of an earlier version is whole, and its index is made anew all the same.
         let found = body[8..<12].reversed().reduce(0) { $0 << 8 | UInt32($1) }
-        guard found == version else { throw Corruption(8, version: found) }
+        guard found == version else { throw .otherFormat(file: path, version: found) }
         do {
             return try ByteReader.readAll(body) { try read(&$0) }
         } catch {
-            throw Corruption(0, "a manifest", "\(error)")
+            throw .corrupt(file: path, expected: "a manifest", found: "\(error)")
         }
     }
 

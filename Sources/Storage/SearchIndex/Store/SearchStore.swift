@@ -92,7 +92,7 @@ package struct SearchStore: ~Copyable {
         let isThere = try SearchError.atDisk { () throws(DiskError) in try files.exists(path) }
         if !isThere { return nil }
         let bytes = try read(files, path, max: 1 << 30)
-        do { return try SearchManifestFormat.decode(bytes) } catch { throw error.error(in: path) }
+        return try SearchManifestFormat.decode(bytes, path: path)
     }
 
     /// Opens a file that must be there.
@@ -108,7 +108,7 @@ package struct SearchStore: ~Copyable {
     }
 
     private static func lost(_ path: String) -> SearchError {
-        .corrupt(file: path, offset: 0, expected: "a file", found: "none")
+        .corrupt(file: path, expected: "a file", found: "none")
     }
 
     /// The bytes of a file that must be there.
@@ -127,8 +127,7 @@ package struct SearchStore: ~Copyable {
         defer { file.close() }
         let size = try SearchError.whileReading(path) { () throws(DiskError) in try file.size() }
         guard size <= max else {
-            throw .corrupt(
-                file: path, offset: 0, expected: "at most \(max) bytes", found: "\(size)")
+            throw .corrupt(file: path, expected: "at most \(max) bytes", found: "\(size)")
         }
         return try SearchError.whileReading(path) { () throws(DiskError) in
             try file.read(Int(size), at: 0)
@@ -144,16 +143,14 @@ package struct SearchStore: ~Copyable {
         let name = DeadFormat.name(segment: fileID, version: entry.deadVersion)
         let path = "\(directory)/\(name)"
         let bytes = try read(files, path, max: 1 << 33)
-        do throws(Corruption) {
-            let dead = try DeadFormat.decode(
-                bytes, segment: fileID, version: entry.deadVersion, documents: documents)
-            guard dead.count == Int(entry.dead) else {
-                throw Corruption(32, "\(entry.dead) dead documents", "\(dead.count)")
-            }
-            return dead
-        } catch {
-            throw error.error(in: path)
+        let dead = try DeadFormat.decode(
+            bytes, path: path, segment: fileID, version: entry.deadVersion, documents: documents)
+        guard dead.count == Int(entry.dead) else {
+            throw .corrupt(
+                file: path, offset: 32, expected: "\(entry.dead) dead documents",
+                found: "\(dead.count)")
         }
+        return dead
     }
 
     static func openSegment(

@@ -61,8 +61,7 @@ final class SegmentHandle: Sendable {
         let path = place.path(SegmentFormat.name(summary.fileID))
         let reader = try SearchStore.openSegment(place.files, summary.fileID, path)
         guard reader.summary == summary else {
-            throw .corrupt(
-                file: path, offset: 0, expected: "what the manifest says", found: "another segment")
+            throw .corrupt(file: path, expected: "what the manifest says", found: "another segment")
         }
         return reader
     }
@@ -84,6 +83,6 @@ final class SegmentHandle: Sendable {
             throw SearchError.reading(path, error)
         }
         defer { file.close() }
-        _ = try SegmentFile.check(file, fileID: summary.fileID)
+        _ = try SegmentFile(file: file, fileID: summary.fileID).check()
     }
 }

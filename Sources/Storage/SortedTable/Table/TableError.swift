@@ -1,10 +1,8 @@
 package import Platform
 
 /// Why a table could not be written or read.
-package indirect enum TableError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// The bytes at `offset` of `file` (its path) are not what the format says.
-    case corrupt(file: String, offset: UInt64, expected: String, found: String)
-    /// The disk failed.
+package indirect enum TableError: StorageError {
+    case corrupt(Corruption)
     case disk(DiskError)
 
     /// What a corrupt table is found to have where the disk fails to read it.
@@ -18,13 +16,16 @@ package indirect enum TableError: Error, Equatable, Sendable, CustomStringConver
             : .disk(error)
     }
 
-    /// One line for people.
+    package var corruption: Corruption? {
+        if case .corrupt(let corruption) = self { corruption } else { nil }
+    }
+
+    package var diskError: DiskError? { if case .disk(let error) = self { error } else { nil } }
+
     package var description: String {
         switch self {
-        case .corrupt(let file, let offset, let expected, let found):
-            "corrupt table \(file) at offset \(offset): expected \(expected), found \(found)"
-        case .disk(let error):
-            error.description
+        case .corrupt(let corruption): corruption.description
+        case .disk(let error): error.description
         }
     }
 }

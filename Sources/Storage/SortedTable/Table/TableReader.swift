@@ -206,7 +206,7 @@ extension TableFooter {
         let footerBytes = UInt64(TableFormat.footerBytes)
         guard tail.fileBytes >= footerBytes else {
             throw .corrupt(
-                file: file.path, offset: 0, expected: "at least \(footerBytes) bytes",
+                file: file.path, expected: "at least \(footerBytes) bytes",
                 found: "\(tail.fileBytes)")
         }
         let offset = tail.fileBytes - footerBytes

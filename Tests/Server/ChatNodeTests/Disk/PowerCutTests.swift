@@ -137,7 +137,7 @@ import Testing
                 } else {
                     refusals += 1
                     let message = other.startFailure ?? ""
-                    #expect(message.contains(".log") && message.contains("byte"), "\(message)")
+                    #expect(message.contains(".log at offset"), "\(message)")
                 }
             }
         }
