@@ -60,12 +60,12 @@ func library(
 }
 
 func tool(
-    _ name: String, _ dependencies: [Target.Dependency] = [], links: [String] = [],
-    settings: [SwiftSetting] = optimized
+    _ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [],
+    plugins: [Target.PluginUsage] = [], links: [String] = [], settings: [SwiftSetting] = optimized
 ) -> Target {
     .executableTarget(
-        name: name, dependencies: dependencies, swiftSettings: settings,
-        linkerSettings: links.map { .linkedLibrary($0) })
+        name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settings,
+        linkerSettings: links.map { .linkedLibrary($0) }, plugins: plugins)
 }
 
 func tests(
@@ -324,7 +324,7 @@ folder(
             "Bytes", "Platform", "RecordLog", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
             "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel", "ChatEngine",
             "ChatMedia", "NodeCore", "NodeDirectory", argumentParser,
-        ], settings: unoptimizedInTests),
+        ], exclude: ["Web"], plugins: ["EmbedWebClient"], settings: unoptimizedInTests),
     tool(
         "MagpieLoad",
         [

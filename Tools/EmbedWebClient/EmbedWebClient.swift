@@ -16,7 +16,8 @@ struct EmbedWebClient: BuildToolPlugin {
         // The paths are arguments too, so that the command runs again when a file is removed.
         return [
             .buildCommand(
-                displayName: "Embedding the web client", executable: URL(filePath: "/bin/sh"),
+                displayName: "Embedding the web files of \(target.name)",
+                executable: URL(filePath: "/bin/sh"),
                 arguments: [script.path, output.path, folder.path] + paths,
                 inputFiles: [script] + paths.map { folder.appending(path: $0) },
                 outputFiles: [output])

@@ -153,7 +153,8 @@ enum House {
         "MagpieDump": [
             "Platform", "RecordLog", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
             "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel", "ChatEngine",
-            "ChatMedia", "NodeCore", "NodeDirectory", "ArgumentParser", "Glibc",
+            "ChatMedia", "NodeCore", "NodeDirectory", "ArgumentParser", "FoundationEssentials",
+            "Glibc",
         ],
         "MagpieLoad": [
             "Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption",
