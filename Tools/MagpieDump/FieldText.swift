@@ -8,7 +8,7 @@ struct FieldText {
     let text: ChatText?
 
     /// Text in quotes, with an escape for each character that a terminal would obey.
-    static func quoted(_ text: String) -> String { text.json }
+    static func quoted(_ text: String) -> String { text.jsonText }
 
     func words(_ key: DecodedKey) -> String {
         let owner = key.owner.map { ($0.name == "shard" ? "of shard " : "") + words($0.value) }
@@ -34,12 +34,12 @@ struct FieldText {
         }
     }
 
-    func json(_ key: DecodedKey) -> any JSONValue {
+    func json(_ key: DecodedKey) -> any JSONWritable {
         let parts = [key.owner].compactMap(\.self) + key.parts
         return JSONObject(members: parts.map { (Self.camelCase($0.name), json($0.value)) })
     }
 
-    func json(_ field: RowField) -> any JSONValue {
+    func json(_ field: RowField) -> any JSONWritable {
         switch field {
         case .number(let number), .time(let number): number
         case .signed(let number): Int(number)

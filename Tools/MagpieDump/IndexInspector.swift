@@ -259,7 +259,7 @@ struct IndexInspector {
             [
                 "number": posting.number, "conversation": "\(conversation(document.key))",
                 "seq": document.key.seq, "sender": "\(sender)", "timeMs": document.time,
-                "flags": document.flags.rawValue, "positions": JSONList(posting.positions),
+                "flags": document.flags.rawValue, "positions": posting.positions,
             ])
     }
 

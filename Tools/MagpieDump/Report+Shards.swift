@@ -1,3 +1,5 @@
+import Bytes
+
 extension Report {
     /// Says that a directory has no rows of a shard, and is not meant to.
     func addVacant(_ shard: UInt32) {

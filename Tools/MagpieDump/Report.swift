@@ -1,3 +1,4 @@
+import Bytes
 import Platform
 import RecordLog
 import SearchIndex
@@ -55,7 +56,7 @@ final class Report {
     func add(
         _ kind: String, _ words: @autoclosure () -> String, _ fields: @autoclosure () -> JSONObject
     ) {
-        sink(isJSON ? (["kind": kind] + fields()).json : words())
+        sink(isJSON ? (["kind": kind] + fields()).jsonText : words())
     }
 
     /// Names the file that the next findings are about.

@@ -76,8 +76,7 @@ enum House {
         "RelayCache": ["Platform", "ChatModel"],
         "SlackAPI": [
             "Encodings", "Platform", "Secrets", "Outbound", "ChatModel", "ChatText", "Session",
-            "WebSocketCodec",
-            "FoundationEssentials", "Logging", "NIOCore", "NIOHTTP1",
+            "WebSocketCodec", "Logging", "NIOCore", "NIOHTTP1",
         ],
         "Gateway": [
             "Encodings", "Platform", "ChatModel", "ChatText", "FanOut", "Session", "WebSocketCodec",

@@ -3,6 +3,7 @@ package enum JSONText {
     /// The text in quotes. If it takes more than `bytesMax` between them, it is cut after a whole
     /// character and ends with an ellipsis.
     package static func quoted(_ text: String, bytesMax: Int = .max) -> String {
+        if text.utf8.count <= bytesMax, text.utf8.allSatisfy(isPlain) { return "\"\(text)\"" }
         let ellipsis = "…"
         var (whole, cut) = ("", 0)
         for character in text {
@@ -13,6 +14,10 @@ package enum JSONText {
             if whole.utf8.count <= bytesMax - ellipsis.utf8.count { cut = whole.utf8.count }
         }
         return "\"\(whole)\""
+    }
+
+    private static func isPlain(_ byte: UInt8) -> Bool {
+        byte >= 0x20 && byte < 0x7F && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
     }
 
     private static func escaped(_ scalar: Unicode.Scalar) -> String {

@@ -1,47 +1,26 @@
-import FoundationEssentials
+import Bytes
 
 /// A JSON object in Slack's shape. A field whose value is nil is left out.
-struct Fields: Encodable, ExpressibleByDictionaryLiteral, Sendable {
-    typealias Content = any Encodable & Sendable
+struct Fields: JSONWritable, ExpressibleByDictionaryLiteral {
+    private var object: JSONObject
 
-    private struct Name: CodingKey {
-        let stringValue: String
-        var intValue: Int? { nil }
-
-        init(stringValue: String) { self.stringValue = stringValue }
-        init?(intValue: Int) { nil }
-    }
-
-    private var values: [String: Content] = [:]
-
-    init(dictionaryLiteral fields: (String, Content?)...) {
-        for (name, value) in fields { values[name] = value }
+    init(dictionaryLiteral fields: (String, (any JSONWritable)?)...) {
+        object = JSONObject(members: fields.compactMap { name, value in value.map { (name, $0) } })
     }
 
     /// With the fields of another, which win.
     func with(_ other: Fields) -> Fields {
         var all = self
-        all.values.merge(other.values) { _, new in new }
+        all.object = object + other.object
         return all
     }
 
-    var json: [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        guard let data = try? encoder.encode(self) else {
-            preconditionFailure("texts, whole numbers and flags always have an encoding")
-        }
-        return Array(data)
-    }
+    var jsonText: String { object.jsonText }
+    var json: [UInt8] { Array(jsonText.utf8) }
 
     /// The fields that are texts, by name.
     var texts: [(name: String, value: String)] {
-        values.compactMap { name, value in (value as? String).map { (name, $0) } }
+        object.members.compactMap { name, value in (value as? String).map { (name, $0) } }
             .sorted { $0.name < $1.name }
-    }
-
-    func encode(to encoder: any Encoder) throws {
-        var container = encoder.container(keyedBy: Name.self)
-        for (name, value) in values { try container.encode(value, forKey: Name(stringValue: name)) }
     }
 }

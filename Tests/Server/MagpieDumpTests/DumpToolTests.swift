@@ -167,10 +167,4 @@ struct DumpToolTests {
         #expect(
             try KeyText.parse("0x0aff") == [0x0A, 0xFF] && KeyText.parse("0aff") == [0x0A, 0xFF])
     }
-
-    @Test("quotes JSON text")
-    func quotes() {
-        let object: JSONObject = ["a": JSONList(["\"\\\n\u{1}é", true, 3])]
-        #expect(object.json == "{\"a\":[\"\\\"\\\\\\n\\u0001é\",true,3]}")
-    }
 }

@@ -46,7 +46,7 @@ import Testing
             if case .newer(let closure) = definition.restore { rule = "newer \(closure)" }
             let shown = FieldText(text: nil)
             let fields = shown.json(try key.fields(of: row.value))
-            return "\(key.kind), \(rule): \(shown.json(key).json) \(fields.json)"
+            return "\(key.kind), \(rule): \(shown.json(key).jsonText) \(fields.jsonText)"
         }
         try Golden.check("row-kinds.txt", lines: lines)
     }
@@ -56,13 +56,13 @@ import Testing
             let line = line(definition, row, showsText: showsText)
             let decoded = line.json.members.filter { $0.0 != "key" && $0.0 != "value" }
             let hasText = Hex.encode(row.key + row.value).contains(Hex.encode(Array(text.utf8)))
-            for output in [line.words, JSONObject(members: decoded).json] {
+            for output in [line.words, JSONObject(members: decoded).jsonText] {
                 #expect(output.contains(text) == (showsText && hasText), "\(output)")
                 #expect(!output.contains("ffff") && !output.contains("sesame"), "\(output)")
             }
             let secrets: [[UInt8]] = [code.bytes, Array("sesame".utf8)]
             for bytes in secrets + (showsText ? [] : [Array(text.utf8)]) {
-                #expect(!line.json.json.contains(Hex.encode(bytes)), "\(line.json.json)")
+                #expect(!line.json.jsonText.contains(Hex.encode(bytes)), "\(line.json.jsonText)")
             }
         }
     }

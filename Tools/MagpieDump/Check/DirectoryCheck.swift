@@ -1,4 +1,5 @@
 import BlobStore
+import Bytes
 import ChatEngine
 import ChatMedia
 import ChatModel
@@ -144,10 +145,10 @@ struct DirectoryCheck {
     private func addVerdict(_ path: String, _ advice: [String], _ judgement: Judgement?) {
         let state = advice.isEmpty ? "sound" : "DAMAGED"
         let sentences = ["\(path) is \(state)"] + [judgement?.forecast].compactMap(\.self) + advice
-        var fields: JSONObject = [
-            "directory": path, "isSound": advice.isEmpty, "advice": JSONList(advice),
+        let fields: JSONObject = [
+            "directory": path, "isSound": advice.isEmpty, "advice": advice,
+            "start": judgement?.outcome.rawValue,
         ]
-        if let judgement { fields = fields + ["start": judgement.outcome.rawValue] }
         report.add("verdict", "verdict: " + sentences.joined(separator: ". ") + ".", fields)
     }
 }

@@ -1,4 +1,5 @@
 import BlobStore
+import Bytes
 import ChatEngine
 import LSMTree
 import MagpieStore

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Bytes
 import ChatModel
 
 extension TreeCommands {
@@ -39,10 +40,13 @@ extension TreeCommands {
             let (first, last) = (slots.lowerBound.rawValue, slots.upperBound.rawValue)
             let rows = sole.map { $0 == .accounts ? "accounts" : "conversations" } ?? "both kinds"
             let place = isVacant ? ", on other nodes" : ""
+            let fields: JSONObject = [
+                "kind": kind, "shard": shard, "first": Int(first), "last": Int(last), "of": rows,
+                "isVacant": isVacant,
+            ]
             print(
                 json
-                    ? #"{"kind":"\#(kind)","shard":\#(shard),"first":\#(first),"last":\#(last),"#
-                        + #""of":"\#(rows)","isVacant":\#(isVacant)}"#
+                    ? fields.jsonText
                     : "shard \(shard) \(verb) the slots \(first) to \(last) of \(rows)\(place)")
         }
     }

@@ -1,3 +1,4 @@
+import Bytes
 import RaftCore
 import RecordLog
 import Replication

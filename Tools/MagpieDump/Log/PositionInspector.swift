@@ -1,3 +1,4 @@
+import Bytes
 import RaftCore
 import Replication
 import ShardStore

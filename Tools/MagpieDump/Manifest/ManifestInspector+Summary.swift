@@ -1,3 +1,4 @@
+import Bytes
 import LSMTree
 import SortedTable
 

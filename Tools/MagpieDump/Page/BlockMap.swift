@@ -1,3 +1,4 @@
+import Bytes
 import SortedTable
 
 /// The blocks of one table, joined into as many runs as the page has room for.
@@ -50,7 +51,7 @@ struct BlockMap {
                     "content": run.contentBytes,
                 ]
             }
-        return ["runs": JSONList(runs), "roles": JSONList(roles)]
+        return ["runs": runs, "roles": roles]
     }
 
     private mutating func addGap(from start: UInt64, to end: UInt64) {

@@ -1,3 +1,4 @@
+import Bytes
 import LSMTree
 import MagpieStore
 import SortedTable
@@ -51,24 +52,23 @@ struct PageTables {
     }
 
     /// The totals of each keyspace.
-    static func keyspaces(of tables: [TableSummary]) -> JSONList {
+    static func keyspaces(of tables: [TableSummary]) -> [JSONObject] {
         let groups = Dictionary(grouping: tables, by: \.keyspace).sorted { $0.key < $1.key }
-        return JSONList(
-            groups.map { keyspace, tables -> JSONObject in
-                func sum(_ field: KeyPath<TableSummary, UInt64>) -> UInt64 {
-                    tables.reduce(0) { $0 &+ $1[keyPath: field] }
-                }
-                return [
-                    "name": KeyText.keyspaceName(keyspace), "tables": tables.count,
-                    "bytes": sum(\.bytes), "rows": sum(\.properties.rows),
-                    "rawBytes": sum(\.properties.rawBytes),
-                    "dataBytes": sum(\.properties.dataBytes),
-                    "dataBlocks": sum(\.properties.dataBlocks),
-                    "compressedBlocks": sum(\.properties.compressedBlocks),
-                    "indexBytes": sum(\.properties.indexBytes),
-                    "filterBytes": sum(\.properties.filterBytes),
-                ]
-            })
+        return groups.map { keyspace, tables -> JSONObject in
+            func sum(_ field: KeyPath<TableSummary, UInt64>) -> UInt64 {
+                tables.reduce(0) { $0 &+ $1[keyPath: field] }
+            }
+            return [
+                "name": KeyText.keyspaceName(keyspace), "tables": tables.count,
+                "bytes": sum(\.bytes), "rows": sum(\.properties.rows),
+                "rawBytes": sum(\.properties.rawBytes),
+                "dataBytes": sum(\.properties.dataBytes),
+                "dataBlocks": sum(\.properties.dataBlocks),
+                "compressedBlocks": sum(\.properties.compressedBlocks),
+                "indexBytes": sum(\.properties.indexBytes),
+                "filterBytes": sum(\.properties.filterBytes),
+            ]
+        }
     }
 
     private func describe(_ key: ArraySlice<UInt8>, _ keyspace: UInt8) -> String {

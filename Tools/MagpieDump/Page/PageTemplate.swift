@@ -1,3 +1,4 @@
+import Bytes
 import FoundationEssentials
 
 /// The page of `report`. Style, script and data are in it, and its policy forbids every request.
@@ -5,7 +6,7 @@ enum PageTemplate {
     static func html(_ data: JSONObject) -> String {
         // A title must not end the script. The search is by bytes, because Swift joins "<" with
         // some neighbours into one character, and a browser does not.
-        let inert = data.json.utf8.split(
+        let inert = data.jsonText.utf8.split(
             separator: UInt8(ascii: "<"), omittingEmptySubsequences: false
         )
         .map { String(decoding: $0, as: UTF8.self) }.joined(separator: "\\u003c")

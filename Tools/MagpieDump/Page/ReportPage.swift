@@ -56,8 +56,8 @@ struct ReportPage {
         let content = try read(tables, past: timeline.removed, in: tree)
         let stores = data.map { StoreSizes(of: $0, places) } ?? StoreSizes(tree: tree, places)
         let header: JSONObject = [
-            "title": path, "notes": JSONList(notes), "stores": stores.list,
-            "problems": JSONList(problems(judging: judgesDirectory ? data : nil)),
+            "title": path, "notes": notes, "stores": stores.list,
+            "problems": problems(judging: judgesDirectory ? data : nil),
         ]
         let file = try places.fileSystem.open(target, .create)
         defer { file.close() }
@@ -135,7 +135,7 @@ struct ReportPage {
     }
 
     /// The largest conversations, and a line for all others.
-    private func lines(of tally: SpaceTally) -> JSONList {
+    private func lines(of tally: SpaceTally) -> [JSONObject] {
         func line(_ name: String, _ share: SpaceTally.Share) -> JSONObject {
             ["name": name, "bytes": share.tableBytes.rounded(), "count": share.rows]
         }
@@ -144,7 +144,7 @@ struct ReportPage {
             return line(title ?? name.text, share) + ["id": name.text]
         }
         let rest = line(counted(tally.rest.count, "other", "others"), tally.rest.share)
-        return JSONList(tally.rest.count > 0 ? largest + [rest] : largest)
+        return tally.rest.count > 0 ? largest + [rest] : largest
     }
 
     /// The damage found so far, and what the summary would say of the directory.

@@ -1,3 +1,4 @@
+import Bytes
 import Platform
 
 /// The files of a data directory, summed up by what they are for.
@@ -24,12 +25,9 @@ struct StoreSizes {
     init(tree: String, _ places: Places) { add(tree, to: "Tables", depth: 0, places) }
 
     /// The stores, largest first.
-    var list: JSONList {
+    var list: [JSONObject] {
         let sorted = sizes.sorted { ($0.value.bytes, $0.key) > ($1.value.bytes, $1.key) }
-        return JSONList(
-            sorted.map { name, size -> JSONObject in
-                ["name": name, "bytes": size.bytes, "count": size.files]
-            })
+        return sorted.map { name, size in ["name": name, "bytes": size.bytes, "count": size.files] }
     }
 
     private mutating func add(_ path: String, to store: String, depth: Int, _ places: Places) {

@@ -1,3 +1,4 @@
+import Bytes
 import LSMTree
 import Platform
 import SortedTable
@@ -48,7 +49,7 @@ struct Timeline {
         let times = Dictionary(samples.map { ($0.change, $0.atMs) }) { $1 }
         let steps = edits.map { edit -> JSONObject in
             Self.fields(edit.change, atMs: times[edit.change]) + [
-                "added": JSONList(edit.added.map(TableName.make)),
+                "added": edit.added.map(TableName.make),
                 "removed": Self.places(edit.removed),
             ]
         }
@@ -60,22 +61,21 @@ struct Timeline {
             }
             return Self.fields(sample.change, atMs: sample.atMs) + [
                 "step": sample.totals.changes, "flushed": sample.totals.flushedBytes,
-                "merged": sample.totals.mergedBytes, "levels": JSONList(levels),
+                "merged": sample.totals.mergedBytes, "levels": levels,
             ]
         }
-        return ["edits": JSONList(steps), "history": JSONList(history)]
+        return ["edits": steps, "history": history]
     }
 
     /// The name and level of each table.
-    static func places(_ tables: [TreeShape.Listed]) -> JSONList {
-        JSONList(tables.map { JSONList([TableName.make($0.summary.fileID), $0.level]) })
+    static func places(_ tables: [TreeShape.Listed]) -> [JSONList] {
+        tables.map { JSONList([TableName.make($0.summary.fileID), $0.level]) }
     }
 
     private static func fields(_ change: ShapeChange, atMs: WallMilliseconds?) -> JSONObject {
-        let fields: JSONObject = [
+        [
             "kind": "\(change.kind)", "keyspace": KeyText.keyspaceName(change.keyspace),
-            "level": change.level, "bytes": change.bytes,
+            "level": change.level, "bytes": change.bytes, "atMs": atMs,
         ]
-        return atMs.map { fields + ["atMs": $0] } ?? fields
     }
 }

@@ -1,4 +1,5 @@
 import BlobStore
+import Bytes
 import NodeDirectory
 import Platform
 import SearchIndex
@@ -104,7 +105,7 @@ extension Screen {
                 "  " + KeyText.keyspaceName(keyspace),
                 bytes: tables.reduce(0) { $0 &+ $1.summary.bytes },
                 tables.count, "tables", "\(counted(rows, "row", "rows")) on \(place)",
-                fields: ["rows": rows, "levels": JSONList(levels)])
+                fields: ["rows": rows, "levels": levels])
         }
     }
 }

@@ -1,4 +1,5 @@
 import BlobStore
+import Bytes
 import NodeDirectory
 import Platform
 import Replication

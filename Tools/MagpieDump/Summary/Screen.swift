@@ -1,3 +1,4 @@
+import Bytes
 import ChatModel
 
 /// Writes a summary: a title, facts in columns, a verdict and the commands to try next.
@@ -21,9 +22,10 @@ struct Screen {
         var line = "  " + Self.left(name, 16) + Self.right(bytes.map(Self.size) ?? "", 11)
         line += Self.right(count.map(grouped) ?? "", 12) + " " + Self.left(shownUnit, 10) + remark
         while line.hasSuffix(" ") { line.removeLast() }
-        var object: JSONObject = ["name": String(name.drop { $0 == " " })]
-        if let bytes { object.members.append(("bytes", bytes)) }
-        if let count { object.members.append((unit.isEmpty ? "count" : unit, count)) }
+        let object: JSONObject = [
+            "name": String(name.drop { $0 == " " }), "bytes": bytes,
+            unit.isEmpty ? "count" : unit: count,
+        ]
         report.add("part", line, object + fields)
     }
 
@@ -41,7 +43,7 @@ struct Screen {
         }
         report.add(
             "verdict", lines.joined(separator: "\n") + (next.isEmpty ? "" : "\n\nTry next:"),
-            ["isSound": faults.isEmpty, "scope": verdict.scope, "faults": JSONList(faults)])
+            ["isSound": faults.isEmpty, "scope": verdict.scope, "faults": faults])
         report.count(problems: faults.count)
         let width = next.map(\.command.count).max() ?? 0
         for (command, purpose) in next {

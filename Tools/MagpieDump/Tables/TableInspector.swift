@@ -96,7 +96,7 @@ struct TableInspector {
                 let gap = String(repeating: " ", count: width - name.count + 2)
                 return "  \(name)\(gap)\(bounds[name] ?? value)"
             }
-            let members: [(String, any JSONValue)] = fields.map { name, value in
+            let members: [(String, any JSONWritable)] = fields.map { name, value in
                 if let number = UInt64(value) { (name, number) } else { (name, value) }
             }
             report.add(
