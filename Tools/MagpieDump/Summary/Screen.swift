@@ -20,7 +20,7 @@ struct Screen {
     ) {
         let shownUnit = count == 1 ? String(unit.dropLast()) : unit
         var line = "  " + Self.left(name, 16) + Self.right(bytes.map(Self.size) ?? "", 11)
-        line += Self.right(count.map(grouped) ?? "", 12) + " " + Self.left(shownUnit, 10) + remark
+        line += Self.right(count?.grouped ?? "", 12) + " " + Self.left(shownUnit, 10) + remark
         while line.hasSuffix(" ") { line.removeLast() }
         let object: JSONObject = [
             "name": String(name.drop { $0 == " " }), "bytes": bytes,
@@ -60,11 +60,9 @@ struct Screen {
         return isPlain ? path : "'" + path.replacing("'", with: "'\\''") + "'"
     }
 
+    /// A size whose unit is always two characters wide.
     private static func size(_ bytes: UInt64) -> String {
-        if bytes < 1_000 { return "\(bytes)  B" }
-        let (tenths, unit) =
-            bytes < 100_000 ? ((bytes + 50) / 100, "kB") : ((bytes / 50_000 + 1) / 2, "MB")
-        return "\(grouped(Int(tenths / 10))).\(tenths % 10) \(unit)"
+        bytes.sizeInWords.replacing(" B", with: "  B")
     }
 
     private static func left(_ text: String, _ width: Int) -> String {
@@ -76,13 +74,7 @@ struct Screen {
     }
 }
 
-/// A count with commas between its thousands.
-private func grouped(_ count: Int) -> String {
-    count < 1_000
-        ? "\(count)" : grouped(count / 1_000) + "," + "\(count % 1_000 + 1_000)".dropFirst()
-}
-
 /// A count with the words that fit it.
 func counted(_ count: Int, _ one: String, _ many: String) -> String {
-    "\(grouped(count)) \(count == 1 ? one : many)"
+    "\(count.grouped) \(count == 1 ? one : many)"
 }

@@ -1,5 +1,6 @@
 package import Backup
 import BlobStore
+import Bytes
 package import ChatEngine
 import ChatMedia
 package import ChatModel
@@ -151,7 +152,7 @@ package struct Restoration {
         // Tables are written again when they are merged, and a full disk would be waited out.
         let needed = manifest.bytes + 3 * manifest.rowBytes + (64 << 20)
         guard try files.freeBytes(directory) >= needed else {
-            throw StartFailure("the restore needs \(needed / 1_000_000) MB free in \(directory)")
+            throw StartFailure("the restore needs \(needed.sizeInWords) free in \(directory)")
         }
         try clear()
         try files.replace("\(directory)/\(Self.mark)", with: [])
