@@ -60,7 +60,7 @@ struct DirectoryCheck {
             advice.append(
                 hasPeers
                     ? "The node fetches damaged uploads from its peers"
-                    : "`magpie-dump blob restore \(Screen.word(data)) --from COPY` "
+                    : "`magpie-dump blob restore \(data.shellWord) --from COPY` "
                         + "brings uploads back"
             )
         }
@@ -68,7 +68,7 @@ struct DirectoryCheck {
     }
 
     private func repairAdvice(_ data: String) -> String {
-        "`magpie-dump db repair \(Screen.word(data))` shows how to go on"
+        "`magpie-dump db repair \(data.shellWord)` shows how to go on"
     }
 
     private func finds(_ check: () throws -> Void) throws -> Bool {

@@ -109,7 +109,7 @@ struct RepairInspector {
 
     /// Names the command with which the caller goes on.
     func addNext(_ words: String, _ data: String, _ options: String) {
-        let command = "magpie-dump db repair \(Screen.word(data)) \(options)"
+        let command = "magpie-dump db repair \(data.shellWord) \(options)"
         report.count(problems: 1)
         report.add("next", "\(words):\n    \(command)", ["text": words, "command": command])
     }

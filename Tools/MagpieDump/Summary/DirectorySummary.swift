@@ -31,7 +31,7 @@ struct DirectorySummary {
     }
 
     private func suggestions(isSound: Bool, isLibrary: Bool) -> [(String, String)] {
-        let path = Screen.word(data)
+        let path = data.shellWord
         let check = ("db check \(path)", "read and check everything")
         if !isSound { return [check, ("db repair \(path)", "what a repair would do")] }
         if isLibrary { return [check, ("sst scan \(path) --text", "the rows of the tables")] }

@@ -85,8 +85,8 @@ struct FileSummary {
             screen.add("file", bytes: try places.fileSystem.open(path, .read).size())
             try addFacts(report)
         }
-        var next = commands.map { ("\($0) \(Screen.word(path))", $1) }
-        if let data = places.dataDirectory(around: path).map(Screen.word) {
+        var next = commands.map { ("\($0) \(path.shellWord)", $1) }
+        if let data = places.dataDirectory(around: path)?.shellWord {
             next.append(
                 faults.isEmpty ? (data, "the whole directory") : ("db check \(data)", "what helps"))
         }

@@ -54,12 +54,6 @@ struct Screen {
         }
     }
 
-    /// A path as one word of a shell.
-    static func word(_ path: String) -> String {
-        let isPlain = path.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
-        return isPlain ? path : "'" + path.replacing("'", with: "'\\''") + "'"
-    }
-
     /// A size whose unit is always two characters wide.
     private static func size(_ bytes: UInt64) -> String {
         bytes.sizeInWords.replacing(" B", with: "  B")
