@@ -71,7 +71,7 @@ final class PresentRows: RowView {
         } catch {
             let rows = try salvage.rows(keyspace, from: key, to: key + [0], bytesMax: 1)
             var value: [UInt8]?
-            _ = try Self.visit(rows) {
+            _ = try rows.visit {
                 value = Array($1)
                 return false
             }
@@ -104,18 +104,8 @@ final class PresentRows: RowView {
                     add(error)
                 }
             }
-            next = try Self.visit(rows, body) ? rows.next : nil
+            next = try rows.visit(body) ? rows.next : nil
             bytes = min(bytes * 8, 1 << 20)
-        }
-    }
-
-    private static func visit(_ rows: Salvage.Rows, _ body: RowVisitor) throws -> Bool {
-        try rows.packed.withUnsafeBytes { packed in
-            var reader = PackedRowReader(packed)
-            while let row = try reader.next() {
-                guard try body(row.key, row.value) else { return false }
-            }
-            return true
         }
     }
 }

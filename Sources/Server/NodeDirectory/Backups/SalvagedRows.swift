@@ -24,13 +24,7 @@ package struct SalvagedRows: RowView {
         var next: [UInt8]? = lower
         while let key = next {
             let rows = try salvage.rows(keyspace, from: key, to: upper, bytesMax: 1 << 20)
-            next = try rows.packed.withUnsafeBytes { packed in
-                var reader = PackedRowReader(packed)
-                while let row = try reader.next() {
-                    guard try body(row.key, row.value) else { return nil }
-                }
-                return rows.next
-            }
+            next = try rows.visit(body) ? rows.next : nil
         }
     }
 }

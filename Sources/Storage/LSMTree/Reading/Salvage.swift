@@ -15,6 +15,19 @@ package final class Salvage: Sendable {
         package var next: [UInt8]?
         /// Whether rows may be missing between the first key that was asked for and ``next``.
         package var isDamaged: Bool
+
+        /// Visits each key and value. Returns false if `body` has ended the walk by doing so.
+        package func visit(
+            _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> Bool
+        ) throws -> Bool {
+            try packed.withUnsafeBytes { packed in
+                var reader = PackedRowReader(packed)
+                while let row = try reader.next() {
+                    guard try body(row.key, row.value) else { return false }
+                }
+                return true
+            }
+        }
     }
 
     private let snapshot: Snapshot
