@@ -52,10 +52,7 @@ struct Places {
 
     /// The number in a name of 16 hexadecimal digits and an ending.
     static func id(_ name: String, ending: String) -> UInt64? {
-        guard name.utf8.count == 16 + ending.utf8.count, name.hasSuffix(ending),
-            let bytes = Hex.decode(name.prefix(16))
-        else { return nil }
-        return bytes.reduce(0) { $0 << 8 | UInt64($1) }
+        name.hasSuffix(ending) ? Hex.decodeWord(name.dropLast(ending.count)) : nil
     }
 
     func has(_ path: String) -> Bool { (try? fileSystem.exists(path)) == true }

@@ -24,7 +24,7 @@ enum SegmentFormat {
     static let ending = ".segment"
 
     /// The name of a segment's file.
-    static func name(_ fileID: UInt64) -> String { FileName.digits(fileID) + ending }
+    static func name(_ fileID: UInt64) -> String { Hex.encode(word: fileID) + ending }
 
     /// The sections, in their order.
     enum Section: Int, CaseIterable, Sendable {
@@ -128,18 +128,5 @@ package struct TokenVersion: Equatable, Sendable {
     package init(tokenizer: UInt32, unicode: UInt32) {
         self.tokenizer = tokenizer
         self.unicode = unicode
-    }
-}
-
-/// File ids in names: 16 lower-case hexadecimal digits.
-enum FileName {
-    static func digits(_ number: UInt64) -> String {
-        withUnsafeBytes(of: number.bigEndian) { Hex.encode($0) }
-    }
-
-    /// The number that sixteen digits spell, in the one way that ``digits(_:)`` writes.
-    static func number(_ text: some StringProtocol) -> UInt64? {
-        guard text.utf8.count == 16, let bytes = Hex.decode(text) else { return nil }
-        return bytes.reduce(0) { $0 << 8 | UInt64($1) }
     }
 }

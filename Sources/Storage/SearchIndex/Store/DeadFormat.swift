@@ -56,7 +56,7 @@ enum DeadFormat {
     static let ending = ".dead"
 
     static func name(segment: UInt64, version: UInt64) -> String {
-        "\(FileName.digits(segment))-\(FileName.digits(version))\(ending)"
+        "\(Hex.encode(word: segment))-\(Hex.encode(word: version))\(ending)"
     }
 
     static func encode(_ dead: DeadDocuments, segment: UInt64, version: UInt64) -> [UInt8] {

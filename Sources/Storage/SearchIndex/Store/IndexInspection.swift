@@ -1,3 +1,4 @@
+internal import Bytes
 package import Platform
 
 /// What an index on disk consists of, read without changing anything: for tools.
@@ -99,7 +100,7 @@ package struct IndexInspection {
     /// The file id in the name of a segment; nil when it is no segment's.
     package static func segmentID(_ name: String) -> UInt64? {
         name.hasSuffix(SegmentFormat.ending)
-            ? FileName.number(name.dropLast(SegmentFormat.ending.utf8.count)) : nil
+            ? Hex.decodeWord(name.dropLast(SegmentFormat.ending.utf8.count)) : nil
     }
 
     /// Segment and version in the name of a list of dead documents; nil when it is none.
@@ -107,7 +108,7 @@ package struct IndexInspection {
         let parts = name.dropLast(DeadFormat.ending.utf8.count)
             .split(separator: "-", omittingEmptySubsequences: false)
         guard name.hasSuffix(DeadFormat.ending), parts.count == 2,
-            let segment = FileName.number(parts[0]), let version = FileName.number(parts[1])
+            let segment = Hex.decodeWord(parts[0]), let version = Hex.decodeWord(parts[1])
         else { return nil }
         return (segment, version)
     }

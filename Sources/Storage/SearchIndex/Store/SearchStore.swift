@@ -173,7 +173,7 @@ package struct SearchStore: ~Copyable {
         let missing = known.subtracting(names).subtracting([SearchManifestFormat.name]).min()
         if let missing { throw Self.lost("\(directory)/\(missing)") }
         for name in names where !known.contains(name) && Self.isOurs(name) {
-            if let number = FileName.number(name.prefix(16)), number < .max {
+            if let number = Hex.decodeWord(name.prefix(16)), number < .max {
                 nextFileID = max(nextFileID, number + 1)
             }
             try SearchError.atDisk { () throws(DiskError) in
