@@ -1,11 +1,13 @@
 import Bytes
-package import Platform
+import Platform
 import SortedTable
 
+@testable import LSMTree
+
 /// A manifest as text for people.
-package enum ManifestDump {
+enum ManifestDump {
     /// Lines for every record of manifest `id` in `directory`. Throws on corruption.
-    package static func lines(
+    static func lines(
         fileSystem: any FileSystem, directory: String, id: UInt64
     ) throws(TreeError) -> [String] {
         var lines: [String] = []

@@ -1,11 +1,13 @@
 import Bytes
-package import Platform
+import Platform
+
+@testable import BlobStore
 
 /// Volumes as text for people, one line a field.
-package enum BlobDump {
+enum BlobDump {
     /// Lines for the head of the volume and for each of its blobs, then what is corrupt and where
     /// the records end.
-    package static func lines(_ file: any File, id: UInt64) throws(BlobError) -> [String] {
+    static func lines(_ file: any File, id: UInt64) throws(BlobError) -> [String] {
         let scan = try onDisk { () throws(DiskError) in
             try VolumeScanner.scan(file, id: id)
         }
