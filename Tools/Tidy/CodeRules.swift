@@ -205,13 +205,19 @@ enum CodeRules {
         }
     }
 
+    /// The methods by which hundreds of types conform to `Portable`, which documents them once.
+    private static let conformances: [String] = [
+        "func write(to writer:", "func code(_ coder:", "func write(_ list:", "func readList(from",
+    ]
+
     /// Initializers and `package` properties are exempt: their names usually say it all.
     static func documentation(_ file: SourceFile) -> [Finding] {
         guard file.target != nil else { return [] }
         var findings: [Finding] = []
         for (index, line) in file.code.enumerated() {
             let text = line.trimmed
-            guard text.hasPrefix("package ") || text.hasPrefix("public "), isDeclaration(text)
+            guard text.hasPrefix("package ") || text.hasPrefix("public "), isDeclaration(text),
+                !conformances.contains(where: text.hasBytes)
             else { continue }
             var above = index - 1
             while above >= 0, isBetween(file.lines[above].trimmed) { above -= 1 }

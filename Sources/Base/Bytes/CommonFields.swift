@@ -51,6 +51,13 @@ extension ByteReader {
         return numbers
     }
 
+    /// Takes a varint that is left out when it is 0.
+    package mutating func readAboveZero() throws(DecodeError) -> UInt64 {
+        let (start, value) = (offset, try readVarint())
+        guard value > 0 else { throw .invalid(offset: start, what: "end of a row") }
+        return value
+    }
+
     /// Takes 0, or 1 and a varint.
     package mutating func readOptionalVarint() throws(DecodeError) -> UInt64? {
         try readFlag() ? try readVarint() : nil

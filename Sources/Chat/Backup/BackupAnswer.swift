@@ -1,10 +1,10 @@
-import Bytes
+package import Bytes
 package import ChatModel
 
 /// A node's answer to a ``BackupRequest``.
 ///
 /// Layout: docs/formats/operator-calls.md.
-package enum BackupAnswer: Equatable, Sendable {
+package enum BackupAnswer: Equatable, Portable {
     case begun(pin: UInt64, Origin)
     /// None at the end.
     case records([BlobRecord])
@@ -20,56 +20,35 @@ package enum BackupAnswer: Equatable, Sendable {
     /// As `rows`, but a table is damaged there, so rows before the next key may be missing.
     case salvaged([UInt8], next: [UInt8]?)
 
-    /// Throws ``DecodeError`` when the bytes are no answer.
-    package init(decoding bytes: [UInt8]) throws {
-        self = try ByteReader.readAll(bytes) { reader in
-            switch try reader.readByte() {
-            case 1: .begun(pin: try reader.readVarint(), try Origin(from: &reader))
-            case 2: .records(try reader.readRecords())
-            case 3:
-                .rows(
-                    try reader.readPrefixedBytes(),
-                    next: try reader.readFlag() ? try reader.readPrefixedBytes() : nil)
-            case 4: .piece(try reader.readPrefixedBytes())
-            case 5: .gone
-            case 6: .lost
-            case 7: .done
-            case 8: .terms(try BackupTerms(from: &reader))
-            case 9:
-                .salvaged(
-                    try reader.readPrefixedBytes(),
-                    next: try reader.readFlag() ? try reader.readPrefixedBytes() : nil)
-            default: throw DecodeError.invalid(offset: 0, what: "backup answer")
-            }
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        switch try reader.readByte() {
+        case 1: self = try reader.read(Self.begun)
+        case 2:
+            let records: [BlobRecord] = try reader.read()
+            guard records.areOfPossibleSize else { throw .invalid(offset: 1, what: "file size") }
+            self = .records(records)
+        case 3: self = try reader.read(Self.rows)
+        case 4: self = try reader.read(Self.piece)
+        case 5: self = .gone
+        case 6: self = .lost
+        case 7: self = .done
+        case 8: self = try reader.read(Self.terms)
+        case 9: self = try reader.read(Self.salvaged)
+        default: throw reader.unknown("backup answer")
         }
     }
 
-    /// Its bytes.
-    package func encoded() -> [UInt8] {
-        var writer = ByteWriter()
+    package func write(to writer: inout ByteWriter) {
         switch self {
-        case .begun(let pin, let origin):
-            writer.write(UInt8(1))
-            writer.write(varint: pin)
-            origin.write(to: &writer)
-        case .records(let records):
-            writer.write(UInt8(2))
-            writer.write(records: records)
-        case .rows(let packed, let next), .salvaged(let packed, let next):
-            if case .rows = self { writer.write(UInt8(3)) } else { writer.write(UInt8(9)) }
-            writer.write(prefixed: packed)
-            writer.write(flag: next != nil)
-            if let next { writer.write(prefixed: next) }
-        case .piece(let bytes):
-            writer.write(UInt8(4))
-            writer.write(prefixed: bytes)
-        case .gone: writer.write(UInt8(5))
-        case .lost: writer.write(UInt8(6))
-        case .done: writer.write(UInt8(7))
-        case .terms(let terms):
-            writer.write(UInt8(8))
-            terms.write(to: &writer)
+        case .begun(let pin, let origin): writer.write(kind: 1, pin, origin)
+        case .records(let records): writer.write(kind: 2, records)
+        case .rows(let packed, let next): writer.write(kind: 3, packed, next)
+        case .piece(let bytes): writer.write(kind: 4, bytes)
+        case .gone: writer.write(kind: 5)
+        case .lost: writer.write(kind: 6)
+        case .done: writer.write(kind: 7)
+        case .terms(let terms): writer.write(kind: 8, terms)
+        case .salvaged(let packed, let next): writer.write(kind: 9, packed, next)
         }
-        return writer.bytes
     }
 }

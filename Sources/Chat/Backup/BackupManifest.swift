@@ -1,8 +1,8 @@
-import Bytes
+package import Bytes
 package import ChatModel
 
 /// What a restored node needs beside rows and files.
-package struct Origin: Equatable, Sendable {
+package struct Origin: Equatable, PortableRecord {
     /// When the rows were pinned, by the node's clock.
     package var atMs: Milliseconds
     /// What clients saw.
@@ -25,30 +25,24 @@ package struct Origin: Equatable, Sendable {
     /// rollback between them.
     package func isOfLine(_ other: Origin) -> Bool { key == other.key && epoch == other.epoch }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            atMs: try reader.readVarint(), epoch: try reader.readCounter(),
-            key: Array(try reader.readRaw(32)),
-            names: try reader.readFlag() ? Array(try reader.readRaw(32)) : nil,
-            dataShards: UInt32(try reader.readByte()))
-        guard dataShards > 0 else {
-            throw .invalid(offset: reader.offset, what: "number of shards")
-        }
-    }
+    package static var blank: Self { Self(atMs: 0, epoch: 0, key: [], names: nil, dataShards: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: atMs)
-        writer.write(varint: epoch)
-        writer.write(raw: key)
-        writer.write(flag: names != nil)
-        writer.write(raw: names ?? [])
-        writer.write(UInt8(dataShards))
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&atMs)
+        try coder.field(&epoch, as: .counter)
+        try coder.field(&key, as: .raw(32))
+        var (hasNames, bytes, count) = (names != nil, names ?? [], UInt8(dataShards))
+        try coder.field(&hasNames)
+        if hasNames { try coder.field(&bytes, as: .raw(32)) }
+        try coder.field(&count)
+        try coder.require(count > 0, "number of shards")
+        (names, dataShards) = (hasNames ? bytes : nil, UInt32(count))
     }
 }
 
 /// One backup: the objects that it consists of. It is written last, so a backup that has one is
 /// complete.
-package struct BackupManifest: Equatable, Sendable {
+package struct BackupManifest: Equatable, PortableRecord {
     /// Of which cluster and moment.
     package var origin: Origin
     /// All rows, by keyspace and key.
@@ -74,47 +68,16 @@ package struct BackupManifest: Equatable, Sendable {
 
     init(_ origin: Origin) { self.origin = origin }
 
-    /// Throws ``DecodeError`` when the bytes are no manifest.
-    package init(decoding bytes: [UInt8]) throws {
-        self = try ByteReader.readAll(bytes) { reader in
-            var manifest = BackupManifest(try Origin(from: &reader))
-            manifest.parts = try reader.readIDs()
-            manifest.rowBytes = try reader.readVarint()
-            manifest.files = try reader.readRecords()
-            manifest.lacking = try reader.readRecords()
-            while reader.remaining > 0 { manifest.skipped.append(try RowGap(from: &reader)) }
-            return manifest
-        }
-    }
+    package static var blank: Self { Self(.blank) }
 
-    /// Its bytes.
-    package func encoded() -> [UInt8] {
-        var writer = ByteWriter()
-        origin.write(to: &writer)
-        writer.write(ids: parts)
-        writer.write(varint: rowBytes)
-        writer.write(records: files)
-        writer.write(records: lacking)
-        for gap in skipped { gap.write(to: &writer) }
-        return writer.bytes
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&origin, &parts, &rowBytes)
+        try coder.fields(&files, &lacking)
+        try coder.require(files.areOfPossibleSize && lacking.areOfPossibleSize, "file size")
+        try coder.field(&skipped, as: .rest())
     }
 }
 
-extension ByteReader {
-    mutating func readRecords() throws(DecodeError) -> [BlobRecord] {
-        var records: [BlobRecord] = []
-        for _ in 0..<(try readCount(max: remaining)) {
-            let record = try CommandCodec.readBlob(&self)
-            guard record.size <= 1 << 40 else { throw .invalid(offset: offset, what: "file size") }
-            records.append(record)
-        }
-        return records
-    }
-}
-
-extension ByteWriter {
-    mutating func write(records: [BlobRecord]) {
-        write(varint: UInt64(records.count))
-        for record in records { CommandCodec.write(record, to: &self) }
-    }
+extension [BlobRecord] {
+    var areOfPossibleSize: Bool { allSatisfy { $0.size <= 1 << 40 } }
 }

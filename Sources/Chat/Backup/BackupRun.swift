@@ -211,7 +211,7 @@ package final class BackupRun {
         }
         let name = BackupName(number: number, atMs: manifest.origin.atMs)
         for object in name.objects {
-            try write(object, manifest.encoded())
+            try write(object, manifest.packed)
             try repository.store.flush()
         }
         (self.manifest, self.name, request) = (manifest, name, .end)

@@ -1,8 +1,8 @@
-import Bytes
+package import Bytes
 import ChatModel
 
 /// The settings of a server that `magpie backup` follows, and the server's line of history.
-package struct BackupTerms: Equatable, Sendable {
+package struct BackupTerms: Equatable, PortableRecord {
     /// The setting `backupsKept`.
     package var kept = 7
     /// So much of the data's disk must stay free.
@@ -14,17 +14,11 @@ package struct BackupTerms: Equatable, Sendable {
 
     package init() {}
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        (kept, reserveBytes) = (try reader.readCount(), try reader.readCounter())
-        nightlyPlace = try reader.readText()
-        origin = try reader.readFlag() ? try Origin(from: &reader) : nil
-    }
+    package static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(kept))
-        writer.write(varint: reserveBytes)
-        writer.write(text: nightlyPlace)
-        writer.write(flag: origin != nil)
-        origin?.write(to: &writer)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&kept)
+        try coder.field(&reserveBytes, as: .counter)
+        try coder.fields(&nightlyPlace, &origin)
     }
 }

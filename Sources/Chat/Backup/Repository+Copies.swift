@@ -36,7 +36,7 @@ extension Repository {
     func mendManifest(_ name: BackupName) throws -> [String] {
         let bad = try name.objects.filter { try fault(of: $0) != nil }
         if bad.isEmpty { return [] }
-        let (faults, bytes) = (try manifestFaults(of: name), try manifest(name).encoded())
+        let (faults, bytes) = (try manifestFaults(of: name), try manifest(name).packed)
         for object in bad { try write(object, bytes) }
         return faults
     }

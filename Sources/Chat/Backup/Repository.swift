@@ -90,7 +90,7 @@ package final class Repository {
             throw BackupError(fault, .damaged)
         }
         // The bytes are as they were written, so nobody must take them for damage and discard them.
-        guard let manifest = try? BackupManifest(decoding: bytes) else {
+        guard let manifest = try? BackupManifest(unpacking: bytes) else {
             throw BackupError("\(place)/\(name.object) is of a later release: use that one")
         }
         return manifest

@@ -1,11 +1,11 @@
-import Bytes
+package import Bytes
 import ChatEngine
 import ChatModel
 package import LSMTree
 
 /// The keys `lower ..< upper` of one keyspace, among which rows may be missing. Rows that are there
 /// are right.
-package struct RowGap: Equatable, Sendable, CustomStringConvertible {
+package struct RowGap: Equatable, CustomStringConvertible, PortableRecord {
     /// Above every key.
     package static let end: [UInt8] = [0xFF]
 
@@ -20,16 +20,10 @@ package struct RowGap: Equatable, Sendable, CustomStringConvertible {
         (self.keyspace, self.lower, self.upper) = (keyspace, lower, upper)
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            keyspace: Keyspace(rawValue: try reader.readByte()),
-            lower: try reader.readPrefixedBytes(), upper: try reader.readPrefixedBytes())
-    }
+    package static var blank: Self { Self(keyspace: Keyspace(rawValue: 0), lower: [], upper: []) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(keyspace.rawValue)
-        writer.write(prefixed: lower)
-        writer.write(prefixed: upper)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&keyspace, &lower, &upper)
     }
 
     /// What may be missing, for people.

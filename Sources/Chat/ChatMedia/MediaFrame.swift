@@ -1,5 +1,5 @@
 package import BlobStore
-import Bytes
+package import Bytes
 package import ChatModel
 
 /// What nodes say to each other about files, on their bulk channels. Any frame may be lost or come
@@ -24,7 +24,7 @@ package enum MediaFrame: Equatable, Sendable {
     case confirmation(number: UInt64, epoch: UInt64, [BlobID])
 
     /// What a node says to an offer.
-    package enum Reply: UInt8, Sendable {
+    package enum Reply: UInt8, PortableCase {
         /// Its copy is durable.
         case held = 1
         case copying = 2
@@ -54,26 +54,16 @@ package enum MediaFrame: Equatable, Sendable {
             writer.write(fixed: number)
             writer.write(flag: bytes != nil)
             bytes?.withUnsafeBytes { writer.write(raw: $0) }
-        case .offer(let record):
-            writer.write(UInt8(34))
-            CommandCodec.write(record, to: &writer)
-        case .reply(let blob, let reply):
-            writer.write(UInt8(35))
-            writer.write(id: blob)
-            writer.write(reply.rawValue)
-        case .report(let report):
-            writer.write(UInt8(36))
-            report.write(to: &writer)
-        case .verify: writer.write(UInt8(37))
-        case .stock(let report):
-            writer.write(UInt8(39))
-            report.write(to: &writer)
+        case .offer(let record): writer.write(kind: 34, record)
+        case .reply(let blob, let reply): writer.write(kind: 35, blob, reply)
+        case .report(let report): writer.write(kind: 36, report)
+        case .verify: writer.write(kind: 37)
+        case .stock(let report): writer.write(kind: 39, report)
         case .inquiry(let number, let epoch, let records):
             writer.write(UInt8(40))
             writer.write(fixed: number)
             writer.write(varint: epoch)
-            writer.write(varint: UInt64(records.count))
-            for record in records { CommandCodec.write(record, to: &writer) }
+            records.write(to: &writer)
         case .confirmation(let number, let epoch, let blobs):
             writer.write(UInt8(41))
             writer.write(fixed: number)
@@ -92,7 +82,7 @@ package enum MediaFrame: Equatable, Sendable {
                 .piece(
                     number: try reader.readFixed(),
                     try reader.readFlag() ? [UInt8](try reader.readRaw(reader.remaining)) : nil)
-            case 34: .offer(try CommandCodec.readBlob(&reader))
+            case 34: try reader.read(Self.offer)
             case 35: .reply(try reader.readID(), try reader.readCase())
             case 36: .report(try MediaReport(from: &reader))
             case 37: .verify
@@ -100,9 +90,7 @@ package enum MediaFrame: Equatable, Sendable {
             case 40:
                 .inquiry(
                     number: try reader.readFixed(), epoch: try reader.readCounter(),
-                    try (0..<reader.readCount(max: filesMax)).map { _ in
-                        try CommandCodec.readBlob(&reader)
-                    })
+                    try reader.readList(max: filesMax))
             case 41:
                 .confirmation(
                     number: try reader.readFixed(), epoch: try reader.readCounter(),

@@ -1,8 +1,8 @@
-import Bytes
+package import Bytes
 import ChatModel
 
 /// How one node's files stand.
-package struct MediaReport: Equatable, Sendable {
+package struct MediaReport: Equatable, PortableRecord {
     /// False while the node has to compare its volumes with its rows: it may lack more than it
     /// knows.
     package var isCompared = false
@@ -43,14 +43,10 @@ package struct MediaReport: Equatable, Sendable {
 
     package init() {}
 
-    /// Takes what ``write(to:)`` appended.
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        isCompared = try reader.readFlag()
-        for count in Self.counts { self[keyPath: count.path] = try reader.readVarint() }
-    }
+    package static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(flag: isCompared)
-        for count in Self.counts { writer.write(varint: self[keyPath: count.path]) }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&isCompared)
+        for count in Self.counts { try coder.field(&self[keyPath: count.path]) }
     }
 }

@@ -1,9 +1,9 @@
-import Bytes
+package import Bytes
 
 /// What a node tells the planner while files are spread.
-package struct StockReport: Equatable, Sendable {
+package struct StockReport: Equatable, PortableRecord {
     /// Files that a node should have and has not.
-    package struct Lack: Equatable, Sendable {
+    package struct Lack: Equatable, PortableRecord {
         /// How many.
         package var files: UInt64 = 0
         /// Their bytes.
@@ -11,6 +11,12 @@ package struct StockReport: Equatable, Sendable {
 
         package init(files: UInt64 = 0, bytes: UInt64 = 0) {
             (self.files, self.bytes) = (files, bytes)
+        }
+
+        package static var blank: Self { Self() }
+
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.fields(&files, &bytes)
         }
     }
 
@@ -28,20 +34,10 @@ package struct StockReport: Equatable, Sendable {
         (self.capacityBytes, self.surplusBytes) = (capacityBytes, surplusBytes)
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            epoch: try reader.readCounter(), capacityBytes: try reader.readVarint(),
-            surplusBytes: try reader.readVarint(), lacks: [])
-        for _ in 0..<(try reader.readCount(max: reader.remaining / 2)) {
-            lacks.append(Lack(files: try reader.readVarint(), bytes: try reader.readVarint()))
-        }
-    }
+    package static var blank: Self { Self(epoch: 0, capacityBytes: 0, surplusBytes: 0, lacks: []) }
 
-    func write(to writer: inout ByteWriter) {
-        for number in [epoch, capacityBytes, surplusBytes, UInt64(lacks.count)]
-            + lacks.flatMap({ [$0.files, $0.bytes] })
-        {
-            writer.write(varint: number)
-        }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&epoch, as: .counter)
+        try coder.fields(&capacityBytes, &surplusBytes, &lacks)
     }
 }

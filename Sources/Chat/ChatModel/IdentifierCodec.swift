@@ -1,10 +1,19 @@
 package import Bytes
 
-extension Identifier: Portable {
-    package init(from reader: inout ByteReader) throws { self = try reader.readID() }
+extension Identifier: Portable, FieldConvertible {
+    /// Stands in for an identifier that is still to be read.
+    package static var zero: Self { Self(high: 0, low: 0) }
 
-    /// Appends its 16 bytes.
+    package init(from reader: inout ByteReader) throws(DecodeError) { self = try reader.readID() }
     package func write(to writer: inout ByteWriter) { writer.write(id: self) }
+
+    /// The id of an invitation is the code in its link.
+    package var asField: RowField { Kind.self == Invitation.self ? .secret : .id(description) }
+}
+
+extension String {
+    /// For a picture, which a client names by a blob's id.
+    package var asBlob: RowField { BlobID(self)?.asField ?? asText }
 }
 
 extension ByteWriter {
@@ -23,11 +32,6 @@ extension ByteWriter {
     package mutating func write<Kind>(optionalID id: Identifier<Kind>?) {
         write(flag: id != nil)
         if let id { write(id: id) }
-    }
-
-    mutating func write(optionalFlag value: Bool?) {
-        write(flag: value != nil)
-        if let value { write(flag: value) }
     }
 }
 
@@ -54,9 +58,5 @@ extension ByteReader {
     /// Takes 0, or 1 and an identifier.
     package mutating func readOptionalID<Kind>() throws(DecodeError) -> Identifier<Kind>? {
         try readFlag() ? try readID(Identifier<Kind>.self) : nil
-    }
-
-    mutating func readOptionalFlag() throws(DecodeError) -> Bool? {
-        try readFlag() ? try readFlag() : nil
     }
 }

@@ -7,7 +7,7 @@ import SearchIndex
 /// cursor tells of others.
 ///
 /// Layout: docs/formats/search-questions.md.
-struct SearchPart: Portable {
+struct SearchPart: PortableRecord {
     struct Hit: Portable {
         let position: SearchPosition
         /// Nil if only places were asked for.
@@ -66,31 +66,18 @@ extension SearchPart {
 
     // MARK: Bytes
 
-    init(from reader: inout ByteReader) throws {
-        self.init(
-            hits: try reader.readList(),
-            end: try reader.readFlag() ? try SearchPosition(from: &reader) : nil,
-            atLeast: try reader.readCount(max: SearchTerms.countMax),
-            isPartial: try reader.readFlag(), isIndexing: try reader.readFlag(),
-            isSealedNotSearched: try reader.readFlag())
-        for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-            notUnderstood.append(try reader.readText())
-        }
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(list: hits)
-        writer.write(flag: end != nil)
-        end?.write(to: &writer)
-        writer.write(varint: UInt64(atLeast))
-        for flag in [isPartial, isIndexing, isSealedNotSearched] { writer.write(flag: flag) }
-        writer.write(varint: UInt64(notUnderstood.count))
-        for text in notUnderstood { writer.write(text: text) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&hits, &end)
+        try coder.field(&atLeast, as: .number(max: SearchTerms.countMax))
+        try coder.fields(&isPartial, &isIndexing, &isSealedNotSearched)
+        try coder.field(&notUnderstood)
     }
 }
 
 extension SearchPart.Hit {
-    init(from reader: inout ByteReader) throws {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         self.init(position: try SearchPosition(from: &reader))
         guard try reader.readFlag() else { return }
         let entry = try EntryCodec.decode(
@@ -119,12 +106,12 @@ extension SearchPart.Hit {
     }
 }
 
-extension SearchPosition {
+extension SearchPosition: Portable {
     var conversation: ConversationID {
         ConversationID(high: key.conversation.high, low: key.conversation.low)
     }
 
-    init(from reader: inout ByteReader) throws {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         self.init(
             time: try reader.readVarint(),
             key: DocumentKey(

@@ -35,7 +35,7 @@ struct SearchQuestion: ShardQuestion {
 }
 
 extension SearchQuestion {
-    init(from reader: inout ByteReader) throws {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         var query = SearchQuery(
             text: try reader.readText(), conversation: try reader.readOptionalID(),
             from: try reader.readOptionalID(), beforeMs: try reader.readOptionalVarint(),
@@ -48,8 +48,7 @@ extension SearchQuestion {
             asker: try reader.readID(), query: query, nowMs: try reader.readVarint(),
             count: try reader.readCount(max: SearchRequest.limitMax),
             wantsEntries: try reader.readFlag(),
-            after: try reader.readFlag() ? try SearchPosition(from: &reader) : nil,
-            terms: try reader.readFlag() ? try SearchTerms(from: &reader) : nil)
+            after: try SearchPosition?(from: &reader), terms: try SearchTerms?(from: &reader))
         while reader.remaining > 0, self.query.languages.count < SearchQuery.languagesMax {
             self.query.languages.append(try reader.readText())
         }
@@ -69,10 +68,8 @@ extension SearchQuestion {
         writer.write(varint: nowMs)
         writer.write(varint: UInt64(count))
         writer.write(flag: wantsEntries)
-        writer.write(flag: after != nil)
-        after?.write(to: &writer)
-        writer.write(flag: terms != nil)
-        terms?.write(to: &writer)
+        after.write(to: &writer)
+        terms.write(to: &writer)
         for language in query.languages { writer.write(text: language) }
     }
 }

@@ -15,7 +15,9 @@ struct SearchTerms: Portable {
         private let search: SearchQuestion
 
         init(_ search: SearchQuestion) { self.search = search }
-        init(from reader: inout ByteReader) throws { search = try SearchQuestion(from: &reader) }
+        init(from reader: inout ByteReader) throws(DecodeError) {
+            search = try SearchQuestion(from: &reader)
+        }
         func write(to writer: inout ByteWriter) { search.write(to: &writer) }
     }
 
@@ -36,7 +38,7 @@ struct SearchTerms: Portable {
 }
 
 extension SearchTerms {
-    init(from reader: inout ByteReader) throws {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         self.init(mayHaveCopy: try reader.readFlag())
         for _ in 0..<(try reader.readCount(max: reader.remaining)) {
             let title = try reader.readText()

@@ -4,7 +4,7 @@ import ChatModel
 import SearchIndex
 
 /// A query that has hits, for one that has none. Layout: docs/formats/search-questions.md.
-struct Suggestion: Portable {
+struct Suggestion: PortableRecord {
     /// Asks a part for its own.
     struct Question: ShardQuestion {
         typealias Part = Suggestion
@@ -13,7 +13,9 @@ struct Suggestion: Portable {
         private let search: SearchQuestion
 
         init(_ search: SearchQuestion) { self.search = search }
-        init(from reader: inout ByteReader) throws { search = try SearchQuestion(from: &reader) }
+        init(from reader: inout ByteReader) throws(DecodeError) {
+            search = try SearchQuestion(from: &reader)
+        }
         func write(to writer: inout ByteWriter) { search.write(to: &writer) }
     }
 
@@ -21,16 +23,11 @@ struct Suggestion: Portable {
     var text: String = ""
     /// How many words of the query it changes. Of the parts' suggestions, the closest counts.
     var changes: Int = 0
-}
 
-extension Suggestion {
-    init(from reader: inout ByteReader) throws {
-        self.init(text: try reader.readText(), changes: try reader.readCount())
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(text: text)
-        writer.write(varint: UInt64(changes))
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&text, &changes)
     }
 }
 

@@ -3,14 +3,21 @@ package import Bytes
 /// What a cluster signs with. An operator's `new-key` replaces it, and so does the end of a node.
 ///
 /// Layout: docs/formats/commands.md.
-package struct ClusterKey: Equatable, Sendable {
+package struct ClusterKey: Equatable, PortableRecord {
     /// The key of the devices' tokens. It outlasts the end of a node, because it is of no use
     /// without a device's own secret.
-    package struct Sessions: Equatable, Sendable {
+    package struct Sessions: Equatable, PortableRecord {
         /// The number of the key with which everybody last had to sign in again.
         package var number: UInt64
         /// That key.
         package var bytes: [UInt8]
+
+        package static var blank: Self { Self(number: 0, bytes: []) }
+
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field("generation", &number)
+            try coder.field("sessionKey", &bytes, as: .raw(32), shown: \.asSecret)
+        }
     }
 
     /// Counts the keys; the one with which the cluster began has 0.
@@ -40,19 +47,12 @@ package struct ClusterKey: Equatable, Sendable {
         return key
     }
 
-    /// Reads a key, which must be the last thing that the reader has; throws ``DecodeError``.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(number: try reader.readVarint(), bytes: Array(try reader.readRaw(32)))
-        if reader.remaining == 0 { return }
-        sessions = Sessions(number: try reader.readVarint(), bytes: Array(try reader.readRaw(32)))
-    }
+    package static var blank: Self { Self(number: 0, bytes: []) }
 
-    /// Writes it as in a command.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(varint: number)
-        writer.write(raw: bytes)
-        guard let sessions else { return }
-        writer.write(varint: sessions.number)
-        writer.write(raw: sessions.bytes)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("number", &number)
+        try coder.field("key", &bytes, as: .raw(32), shown: \.asSecret)
+        try coder.field(&sessions, as: .last())
+        coder.show(sessions?.fields ?? [:])
     }
 }

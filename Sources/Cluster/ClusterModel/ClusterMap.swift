@@ -7,7 +7,7 @@ package import Bytes
 /// group has removed it, because the groups need its vote for that.
 ///
 /// Layout: docs/formats/commands.md.
-package struct ClusterMap: Equatable, Sendable {
+package struct ClusterMap: Equatable, Portable {
     /// One node.
     package struct Node: Equatable, Sendable {
         /// Its number.
@@ -134,8 +134,7 @@ package struct ClusterMap: Equatable, Sendable {
             writer.write(prefixed: node.fingerprint)
             writer.write(flag: node.isJoining)
         }
-        writer.write(varint: UInt64(invitations.count))
-        for invitation in invitations { invitation.write(to: &writer) }
+        invitations.write(to: &writer)
     }
 
     private mutating func readJoins(from reader: inout ByteReader) throws(DecodeError) {
@@ -144,9 +143,7 @@ package struct ClusterMap: Equatable, Sendable {
             nodes[place].fingerprint = try reader.readPrefixedBytes()
             nodes[place].isJoining = try reader.readFlag()
         }
-        for _ in 0..<(try reader.readCount(max: NodeInvitation.countMax)) {
-            invitations.append(try NodeInvitation(from: &reader))
-        }
+        invitations = try reader.readList(max: NodeInvitation.countMax)
         guard hasJoins, nodes.allSatisfy({ [0, 32].contains($0.fingerprint.count) }) else {
             throw .invalid(offset: start, what: "fingerprints of a cluster map")
         }

@@ -1,8 +1,8 @@
-import Bytes
+package import Bytes
 
 /// The right of one new machine to join the cluster. The record holds no secret: only its issuer
 /// can check the code that goes with it, by a key that never leaves that node.
-package struct NodeInvitation: Equatable, Sendable {
+package struct NodeInvitation: Equatable, PortableRecord {
     /// The most that a map holds.
     package static let countMax: Int = 32
 
@@ -29,19 +29,14 @@ package struct NodeInvitation: Equatable, Sendable {
         Hex.encode((0..<4).reversed().map { UInt8(truncatingIfNeeded: id >> (8 * $0)) })
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            id: try reader.readFixed(), issuer: try reader.readFixed(),
-            expiresAtMs: try reader.readVarint())
-        let (replaced, user): (UInt16, UInt16) = (try reader.readFixed(), try reader.readFixed())
-        (replaces, usedBy) = (replaced == 0 ? nil : replaced, user == 0 ? nil : user)
-    }
+    package static var blank: Self { Self(id: 0, issuer: 0, expiresAtMs: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(fixed: id)
-        writer.write(fixed: issuer)
-        writer.write(varint: expiresAtMs)
-        writer.write(fixed: replaces ?? 0)
-        writer.write(fixed: usedBy ?? 0)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&id, as: .fixed)
+        coder.show(["id": name.asWord])
+        try coder.field("issuer", &issuer, as: .fixed)
+        try coder.field("expiresAtMs", &expiresAtMs, shown: \.asTime)
+        try coder.field("replaces", &replaces, as: .zeroForNil(.fixed))
+        try coder.field("usedBy", &usedBy, as: .zeroForNil(.fixed))
     }
 }

@@ -1,7 +1,7 @@
-import Bytes
+package import Bytes
 
 /// What the operator asks of the planner.
-package struct PlacementPolicy: Equatable, Codable, Sendable {
+package struct PlacementPolicy: Equatable, Codable, PortableRecord {
     /// The loss after which a majority of the voters must be left.
     package enum Survival: String, CaseIterable, Codable, Sendable {
         /// A zone where the labels allow it, and otherwise as many nodes as possible.
@@ -71,36 +71,29 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         return Site.objection(to: leaderRegion, as: "leader region")
     }
 
-    init(reading reader: inout ByteReader) throws(DecodeError) {
-        let start = reader.offset
-        survive = Survival.allCases[try reader.readCount(max: Survival.allCases.count - 1)]
-        leaderRegion = try reader.readText()
-        roundTripMs = try reader.readVarint()
-        gainPercent = try reader.readVarint()
-        sustainMs = try reader.readVarint()
-        cooldownMs = try reader.readVarint()
-        warmupMs = try reader.readVarint()
-        isPaused = try reader.readFlag()
-        shardBytes = try reader.readVarint()
-        let spread = try reader.readCount(max: 2)
-        (spreadsFiles, hasLearners) = (spread > 0, spread < 2)
-        moveBytesPerSecond = try reader.readVarint()
-        replaceAfterMs = try reader.readVarint()
-        busyPercent = try reader.readVarint()
-        guard objection == nil else { throw .invalid(offset: start, what: "placement policy") }
-    }
+    package static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(Survival.allCases.firstIndex(of: survive) ?? 0))
-        writer.write(text: leaderRegion)
-        for number in [roundTripMs, gainPercent, sustainMs, cooldownMs, warmupMs] {
-            writer.write(varint: number)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        var survival = Survival.allCases.firstIndex(of: survive) ?? 0
+        try coder.field("survive", &survival, as: .number(max: Survival.allCases.count - 1)) {
+            Survival.allCases[$0].rawValue.asWord
         }
-        writer.write(flag: isPaused)
-        writer.write(varint: shardBytes)
-        writer.write(varint: !hasLearners ? 2 : spreadsFiles ? 1 : 0)
-        writer.write(varint: moveBytesPerSecond)
-        writer.write(varint: replaceAfterMs)
-        writer.write(varint: busyPercent)
+        survive = Survival.allCases[survival]
+        try coder.field("leaderRegion", &leaderRegion, shown: \.asWord)
+        try coder.field("roundTripMs", &roundTripMs)
+        try coder.field("gainPercent", &gainPercent)
+        try coder.field("sustainMs", &sustainMs)
+        try coder.field("cooldownMs", &cooldownMs)
+        try coder.field("warmupMs", &warmupMs)
+        try coder.field("isPaused", &isPaused)
+        try coder.field("shardBytes", &shardBytes)
+        coder.show(["spreadsFiles": spreadsFiles, "hasLearners": hasLearners])
+        var spread = !hasLearners ? 2 : spreadsFiles ? 1 : 0
+        try coder.field(&spread, as: .number(max: 2))
+        (spreadsFiles, hasLearners) = (spread > 0, spread < 2)
+        try coder.field("moveBytesPerSecond", &moveBytesPerSecond)
+        try coder.field("replaceAfterMs", &replaceAfterMs)
+        try coder.field("busyPercent", &busyPercent)
+        try coder.require(objection == nil, "placement policy")
     }
 }

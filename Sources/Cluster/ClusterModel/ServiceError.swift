@@ -1,3 +1,5 @@
+package import Bytes
+
 /// What went wrong, under the same names over HTTP and WebSocket.
 package enum ErrorCode: String, Sendable, CaseIterable {
     case invalidArgument = "invalid_argument"
@@ -73,3 +75,17 @@ package struct ServiceError: Error, Equatable, Sendable {
 
 /// What became of a request to the node.
 package typealias Answer<Value> = @Sendable (Result<Value, ServiceError>) -> Void
+
+extension ServiceError: Portable {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(
+            ErrorCode(rawValue: try reader.read()) ?? .internal, try reader.read(),
+            retryAfterMs: try reader.readOptionalVarint())
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        writer.write(text: code.rawValue)
+        writer.write(text: detail)
+        writer.write(optionalVarint: retryAfterMs)
+    }
+}

@@ -39,7 +39,7 @@ package struct ShardLayout: Equatable, Sendable {
 
     init(from reader: inout ByteReader, of map: ClusterMap) throws(DecodeError) {
         self.init()
-        policy = try PlacementPolicy(reading: &reader)
+        policy = try reader.read()
         for _ in 0..<(try reader.readCount(max: Self.votersMax)) {
             voters.append(try reader.readNode(among: map.staying.filter { $0 > voters.last ?? 0 }))
         }
@@ -59,8 +59,7 @@ package struct ShardLayout: Equatable, Sendable {
 
     func write(to writer: inout ByteWriter) {
         policy.write(to: &writer)
-        writer.write(varint: UInt64(voters.count))
-        for voter in voters { writer.write(varint: UInt64(voter)) }
+        voters.write(to: &writer)
         writer.write(varint: UInt64(sets.count))
         for set in sets { set.write(to: &writer) }
         writer.write(varint: UInt64(leaders.count))

@@ -1,7 +1,7 @@
-import Bytes
+package import Bytes
 
 /// Where a node stands, and whether it may vote there. An empty label is none.
-package struct Site: Equatable, Sendable {
+package struct Site: Equatable, PortableRecord {
     /// Zones that lie close together.
     package var region: String
     /// Machines that can fail together, such as a data centre.
@@ -30,16 +30,12 @@ package struct Site: Equatable, Sendable {
         return "\(name): up to 63 lower-case letters, digits, dots, dashes or underscores, as eu-1"
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            region: try reader.readText(), zone: try reader.readText(),
-            isStandby: try reader.readFlag())
-    }
+    package static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(text: region)
-        writer.write(text: zone)
-        writer.write(flag: isStandby)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("region", &region, shown: \.asWord)
+        try coder.field("zone", &zone, shown: \.asWord)
+        try coder.field("isStandby", &isStandby)
     }
 }
 

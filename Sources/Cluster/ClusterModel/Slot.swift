@@ -1,3 +1,5 @@
+package import Bytes
+
 /// One of the 16,384 parts into which the rows of one kind are divided.
 package struct Slot: Hashable, Comparable, Sendable {
     /// Whose rows a slot has. A shard owns the same slots of both kinds until it is split by kind.
@@ -54,5 +56,26 @@ extension ClosedRange<Slot> {
             if below < total / 2 { low = middle.rawValue + 1 } else { high = middle.rawValue - 1 }
         }
         return best.slot
+    }
+}
+
+// Only slots of conversations travel alone.
+extension Slot: Portable {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(rawValue: UInt16(try reader.readCount(max: Self.count - 1)))
+    }
+
+    package func write(to writer: inout ByteWriter) { rawValue.write(to: &writer) }
+}
+
+extension FieldForm<UInt32> {
+    /// The number of a shard.
+    package static var shard: Self { .number(max: 1_024) }
+}
+
+extension ByteReader {
+    /// Takes the number of a shard.
+    package mutating func readShard() throws(DecodeError) -> UInt32 {
+        UInt32(try readCount(max: 1_024))
     }
 }

@@ -3,9 +3,9 @@ package import Bytes
 /// The division of a shard: a new one takes over its upper slots, or all its accounts.
 ///
 /// Layout: docs/formats/commands.md.
-package struct Split: Equatable, Sendable {
+package struct Split: Equatable, Portable {
     /// The commands of a split, in their order. Each may come late or twice.
-    package enum Step: UInt8, CaseIterable, Sendable {
+    package enum Step: UInt8, CaseIterable, PortableCase {
         /// The meta shard gives the child's number away, once.
         case reserve = 1
         /// The parent's shard tables take new rows of the child's slots under its prefix.
@@ -77,18 +77,7 @@ package struct Split: Equatable, Sendable {
     }
 }
 
-extension [Split] {
-    /// Takes what ``write(to:)`` appended.
-    package init(reading reader: inout ByteReader) throws(DecodeError) {
-        self = []
-        for _ in 0..<(try reader.readCount(max: Int(ShardMap.dataShardsMax))) {
-            append(try Split(from: &reader))
-        }
-    }
-
-    /// Appends their number and their bytes.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(count))
-        for split in self { split.write(to: &writer) }
-    }
+extension FieldForm<[Split]> {
+    /// At most one for each shard that a cluster can have.
+    package static var splits: Self { .list(max: Int(ShardMap.dataShardsMax)) }
 }

@@ -1,13 +1,19 @@
-import Bytes
+package import Bytes
 package import ChatModel
 import Synchronization
 
 /// The newest links that a relay's node has signed. Every frame brings its own, so they need only
 /// last until the sessions have written that frame.
 package final class SignedURLs: MediaLinks {
-    struct Key: Hashable {
-        let blob: BlobID
-        let place: MediaPlace
+    struct Key: Hashable, PortableRecord {
+        var blob: BlobID
+        var place: MediaPlace
+
+        static var blank: Self { Self(blob: .zero, place: .profile(.zero)) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.fields(&blob, &place)
+        }
     }
 
     static let urlBytesMax = 512
@@ -31,30 +37,21 @@ package final class SignedURLs: MediaLinks {
     }
 }
 
-extension SignedURLs.Key {
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        blob = try reader.readID()
+extension MediaPlace: Portable {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
-        case 1: place = .message(try reader.readID(), try reader.readVarint())
-        case 2: place = .profile(try reader.readID())
-        case 3: place = .group(try reader.readID())
-        default: throw .invalid(offset: reader.offset - 1, what: "place of a file")
+        case 1: self = try reader.read(Self.message)
+        case 2: self = try reader.read(Self.profile)
+        case 3: self = try reader.read(Self.group)
+        default: throw reader.unknown("place of a file")
         }
     }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: blob)
-        switch place {
-        case .message(let conversation, let seq):
-            writer.write(UInt8(1))
-            writer.write(id: conversation)
-            writer.write(varint: seq)
-        case .profile(let user):
-            writer.write(UInt8(2))
-            writer.write(id: user)
-        case .group(let conversation):
-            writer.write(UInt8(3))
-            writer.write(id: conversation)
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .message(let conversation, let seq): writer.write(kind: 1, conversation, seq)
+        case .profile(let user): writer.write(kind: 2, user)
+        case .group(let conversation): writer.write(kind: 3, conversation)
         }
     }
 }

@@ -62,3 +62,10 @@ package struct KeyspaceOptions: Sendable {
         self.allowsZstd = allowsZstd
     }
 }
+
+extension Keyspace: Portable {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        rawValue = try reader.readByte()
+    }
+    package func write(to writer: inout ByteWriter) { writer.write(rawValue) }
+}

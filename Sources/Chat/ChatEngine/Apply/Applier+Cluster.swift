@@ -40,17 +40,13 @@ extension Applier {
 }
 
 /// The settings of all nodes that have told them, ascending by number.
-struct NodeSettingsRow: StoredRow {
+struct NodeSettingsRow: StoredRow, PortableRecord {
     var nodes: [NodeSettings]
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        let count = try reader.readCount(max: reader.remaining)
-        return Self(nodes: try (0..<count).map { _ in try NodeSettings(from: &reader) })
-    }
+    static var blank: Self { Self(nodes: []) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(nodes.count))
-        for node in nodes { node.write(to: &writer) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("nodes", &nodes)
     }
 }
 

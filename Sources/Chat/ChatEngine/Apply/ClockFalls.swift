@@ -3,13 +3,21 @@ import ChatModel
 
 /// How often a shard's clock fell, and from when to when the last times. Whatever was written
 /// before a fall was written before the time to which the clock fell.
-struct ClockFalls: Equatable {
-    private struct Fall: Equatable {
-        let fromMs: Milliseconds
+struct ClockFalls: Equatable, PortableRecord {
+    private struct Fall: Equatable, PortableRecord {
+        var fromMs: Milliseconds
         /// 0: the clock was right before this fall, and wrong after it.
         var toMs: Milliseconds
         /// The shard's inner time.
-        let innerMs: Milliseconds
+        var innerMs: Milliseconds
+
+        static var blank: Self { Self(fromMs: 0, toMs: 0, innerMs: 0) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field("fromMs", &fromMs, shown: \.asTime)
+            try coder.field("toMs", &toMs, shown: \.asTime)
+            try coder.field("innerMs", &innerMs, shown: \.asTime)
+        }
     }
 
     private static let keptMax = 8
@@ -67,31 +75,29 @@ struct ClockFalls: Equatable {
 
     init() {}
 
-    init(_ reader: inout ByteReader) throws(DecodeError) {
-        count = try reader.readVarint()
-        for _ in 0..<min(count, UInt64(Self.keptMax)) {
-            last.append(
-                Fall(
-                    fromMs: try reader.readVarint(), toMs: try reader.readVarint(),
-                    innerMs: try reader.readVarint()))
-        }
-    }
+    static var blank: Self { Self() }
 
-    func write(_ writer: inout ByteWriter) {
-        writer.write(varint: count)
-        for fall in last {
-            writer.write(varint: fall.fromMs)
-            writer.write(varint: fall.toMs)
-            writer.write(varint: fall.innerMs)
-        }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("count", &count)
+        let kept = Int(min(count, UInt64(Self.keptMax)))
+        if last.isEmpty { last = Array(repeating: .blank, count: kept) }
+        for place in last.indices { try coder.field(&last[place]) }
+        coder.show(["last": last])
     }
 }
 
 /// Which entries of a conversation were written before which fall of the clock.
-struct EntryEras: Equatable {
-    private struct Era: Equatable {
-        let last: EntrySequence
+struct EntryEras: Equatable, PortableRecord {
+    private struct Era: Equatable, PortableRecord {
+        var last: EntrySequence
         var falls: UInt64
+
+        static var blank: Self { Self(last: 0, falls: 0) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field("lastSeq", &last)
+            try coder.field("falls", &falls)
+        }
     }
 
     private static let keptMax = 8
@@ -129,45 +135,11 @@ struct EntryEras: Equatable {
 
     // MARK: In rows
 
-    init(_ reader: inout ByteReader) throws(DecodeError) {
-        falls = try reader.readVarint()
-        guard falls > 0 else {
-            throw .invalid(offset: reader.offset, what: "falls of the clock")
-        }
-        let count = try reader.readVarint()
-        guard count <= Self.keptMax else {
-            throw .invalid(offset: reader.offset, what: "number of eras")
-        }
-        for _ in 0..<count {
-            earlier.append(Era(last: try reader.readVarint(), falls: try reader.readVarint()))
-        }
-    }
+    static var blank: Self { Self() }
 
-    func write(_ writer: inout ByteWriter) {
-        writer.write(varint: falls)
-        writer.write(varint: UInt64(earlier.count))
-        for era in earlier {
-            writer.write(varint: era.last)
-            writer.write(varint: era.falls)
-        }
-    }
-}
-
-extension ClockFalls: FieldRecord {
-    var fields: Fields {
-        let falls = last.map { fall -> Fields in
-            [
-                "fromMs": fall.fromMs.asTime, "toMs": fall.toMs.asTime,
-                "innerMs": fall.innerMs.asTime,
-            ]
-        }
-        return ["count": count, "last": falls]
-    }
-}
-
-extension EntryEras: FieldRecord {
-    var fields: Fields {
-        let eras = earlier.map { era -> Fields in ["lastSeq": era.last, "falls": era.falls] }
-        return ["falls": falls, "earlier": eras]
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("falls", &falls)
+        try coder.require(falls > 0, "falls of the clock")
+        try coder.field("earlier", &earlier, as: .list(max: Self.keptMax))
     }
 }

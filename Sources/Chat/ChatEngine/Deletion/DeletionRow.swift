@@ -6,10 +6,10 @@ import LSMTree
 ///
 /// Its head has no members from the first command on. That ends all access at once, so the rows of
 /// up to 100,000 members and of any number of messages can follow step by step.
-struct DeletionRow: StoredRow {
+struct DeletionRow: StoredRow, PortableRecord {
     /// The entry that tells of it. It is all that former members may read.
-    let seq: EntrySequence
-    let m: MessageNumber
+    private(set) var seq: EntrySequence
+    private(set) var m: MessageNumber
     /// The rows of the members from this one on are still to follow; nil when all have.
     var nextMember: UserID?
     /// The entries up to here hold nothing that anybody wrote.
@@ -33,19 +33,14 @@ struct DeletionRow: StoredRow {
         return row
     }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        let row = DeletionRow(
-            seq: try reader.readVarint(), m: try reader.readVarint(),
-            nextMember: try reader.readOptionalID(), purgedSeq: try reader.readVarint())
-        guard row.seq > 0 else { throw DecodeError.invalid(offset: 1, what: "seq of a deletion") }
-        return row
-    }
+    static var blank: Self { Self(seq: 0, m: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: seq)
-        writer.write(varint: m)
-        writer.write(optionalID: nextMember)
-        writer.write(varint: purgedSeq)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("seq", &seq)
+        try coder.field("m", &m)
+        try coder.field("nextMember", &nextMember)
+        try coder.field("purgedSeq", &purgedSeq)
+        try coder.require(seq > 0, "seq of a deletion")
     }
 }
 

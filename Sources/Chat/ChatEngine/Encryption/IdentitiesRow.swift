@@ -3,28 +3,25 @@ import ChatModel
 import LSMTree
 
 /// The identities that an account keeps, newest first.
-struct IdentitiesRow: StoredRow {
-    struct Item: Equatable {
+struct IdentitiesRow: StoredRow, PortableRecord {
+    struct Item: Equatable, PortableRecord {
         var identity: OwnIdentity
         var addedAtMs: Milliseconds
+
+        static var blank: Self { Self(identity: .blank, addedAtMs: 0) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try identity.code(&coder)
+            try coder.field("addedAtMs", &addedAtMs, shown: \.asTime)
+        }
     }
 
     var items: [Item] = []
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        let count = try reader.readCount(max: OwnIdentity.keptMax)
-        return IdentitiesRow(
-            items: try (0..<count).map { _ in
-                Item(identity: try OwnIdentity(from: &reader), addedAtMs: try reader.readVarint())
-            })
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(items.count))
-        for item in items {
-            item.identity.write(to: &writer)
-            writer.write(varint: item.addedAtMs)
-        }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("identities", &items, as: .list(max: OwnIdentity.keptMax))
     }
 }
 

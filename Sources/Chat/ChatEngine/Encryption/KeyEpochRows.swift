@@ -4,7 +4,7 @@ import LSMTree
 
 /// What a send must know of a conversation's newest key epoch. It is a part of the ``HeadRow``, so
 /// that no message reads another row for it.
-struct NewestKeyEpoch: Equatable {
+struct NewestKeyEpoch: Equatable, PortableRecord {
     /// 0 only where mending found no record left; the next one is then the first again.
     var number: UInt32
     var hash: [UInt8]
@@ -14,43 +14,48 @@ struct NewestKeyEpoch: Equatable {
     /// What the first key epoch follows.
     static let beforeFirst = NewestKeyEpoch(number: 0, hash: KeyEpochRecord.noHash, isStale: true)
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        NewestKeyEpoch(
-            number: try reader.readVarint32(),
-            hash: Array(try reader.readRaw(KeyEpochRecord.hashBytes)),
-            isStale: try reader.readFlag())
-    }
+    static var blank: Self { beforeFirst }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(number))
-        writer.write(raw: hash)
-        writer.write(flag: isStale)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("number", &number)
+        try coder.field("hash", &hash, as: .raw(KeyEpochRecord.hashBytes), shown: \.asHex)
+        try coder.field("isStale", &isStale)
     }
 }
 
 /// A key epoch's record. Its hash is kept because the engine computes none.
-struct KeyEpochRow: StoredRow {
+struct KeyEpochRow: StoredRow, PortableRecord {
     var hash: [UInt8]
     var record: [UInt8]
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        KeyEpochRow(
-            hash: Array(try reader.readRaw(KeyEpochRecord.hashBytes)),
-            record: try reader.readPrefixedBytes())
-    }
+    static var blank: Self { Self(hash: [], record: []) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(raw: hash)
-        writer.write(prefixed: record)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("hash", &hash, as: .raw(KeyEpochRecord.hashBytes), shown: \.asHex)
+        try coder.field(&record)
+        coder.show(
+            KeyEpochRecord(record).map {
+                [
+                    "signer": $0.signer.user, "members": $0.members.map(\.user),
+                    "previousHash": $0.previousHash.asHex,
+                ]
+            } ?? [:])
     }
 }
 
 /// The key of one key epoch as it was wrapped for one user. The row exists for exactly those whom
 /// the record lists, so it is also the index of a user's key epochs.
-struct WrappedKeysRow: StoredRow {
-    struct Shared: Equatable {
+struct WrappedKeysRow: StoredRow, PortableRecord {
+    struct Shared: Equatable, PortableRecord {
         var giver: UserID
         var key: [UInt8]
+
+        static var blank: Self { Self(giver: .zero, key: []) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field("giver", &giver)
+            try coder.field("key", &key, shown: \.asSecret)
+        }
     }
 
     /// The one that came with the record.
@@ -68,22 +73,11 @@ struct WrappedKeysRow: StoredRow {
         }
     }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = WrappedKeysRow(first: try reader.readPrefixedBytes())
-        for _ in 0..<(try reader.readCount(max: KeyEpochRecord.membersMax)) {
-            row.shared.append(
-                Shared(giver: try reader.readID(), key: try reader.readPrefixedBytes()))
-        }
-        return row
-    }
+    static var blank: Self { Self(first: []) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(prefixed: first)
-        writer.write(varint: UInt64(shared.count))
-        for one in shared {
-            writer.write(id: one.giver)
-            writer.write(prefixed: one.key)
-        }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("key", &first, shown: \.asSecret)
+        try coder.field("shared", &shared, as: .list(max: KeyEpochRecord.membersMax))
     }
 }
 

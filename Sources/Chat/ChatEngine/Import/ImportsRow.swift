@@ -3,7 +3,7 @@ import ChatModel
 import LSMTree
 
 /// What imports have brought into a conversation, and how far retention has indexed it.
-struct ImportsRow: StoredRow {
+struct ImportsRow: StoredRow, PortableRecord {
     /// No imported message lies behind this entry.
     var lastSeq: EntrySequence = 0
     /// The messages that were imported from level 3 on.
@@ -15,16 +15,14 @@ struct ImportsRow: StoredRow {
     /// The latest time of any message up to `lastSeq`; 0 if that was not kept.
     var latestAtMs: Milliseconds = 0
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        ImportsRow(
-            lastSeq: try reader.readVarint(), count: try reader.readVarint(),
-            indexedSeq: try reader.readVarint(), newestMs: try reader.readVarint(),
-            latestAtMs: try RowFormat.readRest(&reader) ?? 0)
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        for number in [lastSeq, count, indexedSeq, newestMs] { writer.write(varint: number) }
-        if latestAtMs > 0 { writer.write(varint: latestAtMs) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("lastSeq", &lastSeq)
+        try coder.field("count", &count)
+        try coder.field("indexedSeq", &indexedSeq)
+        try coder.field("newestMs", &newestMs, shown: \.asTime)
+        try coder.field("latestAtMs", &latestAtMs, as: .trailing, shown: \.asTime)
     }
 }
 

@@ -16,7 +16,7 @@ extension ChatQueries {
         let count = clamp(limit)
         let found = try gather(
             ListQuestion(user: user, cursor: last ?? nil, count: count, haveLeft: haveLeft))
-        let places = found.parts.flatMap(\.items).sorted(by: >)
+        let places = found.parts.joined().sorted(by: >)
         let shown = try collect(places.prefix(count)) {
             try conversation($0.conversation, asker: user)
         }

@@ -1,9 +1,14 @@
+import Bytes
 import ChatModel
 
 /// A place in the order of a list. Greater places come first.
-struct ListPlace: Comparable, Sendable {
-    let atMs: Milliseconds
-    let conversation: ConversationID
+struct ListPlace: Comparable, PortableRecord {
+    var atMs: Milliseconds
+    var conversation: ConversationID
+
+    private init(atMs: Milliseconds, conversation: ConversationID) {
+        (self.atMs, self.conversation) = (atMs, conversation)
+    }
 
     init(_ item: KeptList.Item) { (atMs, conversation) = (item.atMs, item.conversation) }
 
@@ -19,6 +24,12 @@ struct ListPlace: Comparable, Sendable {
 
     static func < (one: Self, other: Self) -> Bool {
         one.atMs != other.atMs ? one.atMs < other.atMs : one.conversation < other.conversation
+    }
+
+    static var blank: Self { Self(atMs: 0, conversation: .zero) }
+
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&atMs, &conversation)
     }
 }
 

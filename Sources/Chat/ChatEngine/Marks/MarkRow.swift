@@ -38,33 +38,34 @@ struct MarkRow: StoredRow {
         if threads?.settled == read { threads?.settled = entry.seq }
         self = MarkRow(delivered: entry.seq, read: entry.seq, readM: entry.m, threads: threads)
     }
+}
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = MarkRow(
+extension MarkRow {
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(
             delivered: try reader.readVarint(), read: try reader.readVarint(),
             readM: try reader.readVarint())
         // A row ends with the last part that says anything.
         var isEnded = true
         if reader.remaining > 0 {
-            row.own = try reader.readVarint()
-            isEnded = row.own > 0
+            own = try reader.readVarint()
+            isEnded = own > 0
         }
         if reader.remaining > 0 {
-            row.turn = try reader.readVarint()
-            isEnded = row.turn > 0
+            turn = try reader.readVarint()
+            isEnded = turn > 0
         }
         if reader.remaining > 0 {
-            row.ownReplies = try reader.readVarint()
-            isEnded = row.ownReplies > 0
+            ownReplies = try reader.readVarint()
+            isEnded = ownReplies > 0
         }
         if reader.remaining > 0 {
-            row.threads = Threads(read: try reader.readVarint(), settled: try reader.readVarint())
+            threads = Threads(read: try reader.readVarint(), settled: try reader.readVarint())
             isEnded = true
         }
-        guard isEnded, row.readM <= row.read, row.read <= row.delivered,
-            row.threadsRead <= row.settled, row.settled <= row.read
-        else { throw DecodeError.invalid(offset: 1, what: "marks") }
-        return row
+        guard isEnded, readM <= read, read <= delivered,
+            threadsRead <= settled, settled <= read
+        else { throw .invalid(offset: 1, what: "marks") }
     }
 
     func write(to writer: inout ByteWriter) {

@@ -15,20 +15,22 @@ struct MentionRow: StoredRow {
     private static let done: UInt8 = 1
     private static let inThread: UInt8 = 2
     private static let alsoInConversation: UInt8 = 4
+}
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = MentionRow(sinceSeq: try reader.readVarint())
-        guard reader.remaining > 0 else { return row }
+extension MentionRow {
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(sinceSeq: try reader.readVarint())
+        guard reader.remaining > 0 else { return }
         let bits = try reader.readByte()
-        row.isDone = bits & done != 0
-        if bits & inThread != 0 {
-            row.thread = ThreadLink(
-                root: try reader.readVarint(), isAlsoInConversation: bits & alsoInConversation != 0)
+        isDone = bits & Self.done != 0
+        if bits & Self.inThread != 0 {
+            thread = ThreadLink(
+                root: try reader.readVarint(),
+                isAlsoInConversation: bits & Self.alsoInConversation != 0)
         }
-        guard bits != 0, bits == row.bits else {
-            throw DecodeError.invalid(offset: 2, what: "mention")
+        guard bits != 0, bits == self.bits else {
+            throw .invalid(offset: 2, what: "mention")
         }
-        return row
     }
 
     func write(to writer: inout ByteWriter) {

@@ -21,7 +21,7 @@ extension ChatQueries {
 
     /// Whoever is known only from a shard that is down counts as a stranger.
     private func company(_ question: CompanyQuestion) throws -> Set<UserID> {
-        question.others.isEmpty ? [] : Set(try gather(question).parts.flatMap(\.items))
+        question.others.isEmpty ? [] : Set(try gather(question).parts.joined())
     }
 
     /// Goes through the user's conversations once, however many people are asked about.

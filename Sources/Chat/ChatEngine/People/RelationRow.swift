@@ -4,12 +4,21 @@ import LSMTree
 
 /// What two users have decided about each other. It lies with their direct conversation, so that a
 /// block and a message have one order.
-struct RelationRow: StoredRow {
-    struct Side: Equatable {
+struct RelationRow: StoredRow, PortableRecord {
+    struct Side: Equatable, PortableRecord {
         var user: UserID
         var wantsFriend = false
         var blocks = false
         var writers = Circle.everyone
+
+        static var blank: Self { Self(user: .zero) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field("user", &user)
+            try coder.field("wantsFriend", &wantsFriend)
+            try coder.field("blocks", &blocks)
+            try coder.field("writers", &writers)
+        }
     }
 
     var own: Side
@@ -38,22 +47,11 @@ struct RelationRow: StoredRow {
         return other.blocks ? .unwelcome : nil
     }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        func side() throws -> Side {
-            Side(
-                user: try reader.readID(), wantsFriend: try reader.readFlag(),
-                blocks: try reader.readFlag(), writers: try reader.readCase())
-        }
-        return RelationRow(own: try side(), other: try side())
-    }
+    static var blank: Self { Self(own: .blank, other: .blank) }
 
-    func write(to writer: inout ByteWriter) {
-        for side in [own, other] {
-            writer.write(id: side.user)
-            writer.write(flag: side.wantsFriend)
-            writer.write(flag: side.blocks)
-            writer.write(side.writers.rawValue)
-        }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&own, &other)
+        coder.show(["sides": [own, other]])
     }
 }
 

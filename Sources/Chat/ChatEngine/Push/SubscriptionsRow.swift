@@ -10,14 +10,15 @@ struct SubscriptionsRow: StoredRow {
     var ascending: [(key: DeviceID, value: PushSubscription)] {
         byDevice.sorted { $0.key < $1.key }
     }
+}
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = SubscriptionsRow()
+extension SubscriptionsRow {
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init()
         for _ in 0..<(try reader.readCount(max: reader.remaining)) {
             let device: DeviceID = try reader.readID()
-            row.byDevice[device] = try PushSubscription(from: &reader)
+            byDevice[device] = try PushSubscription(from: &reader)
         }
-        return row
     }
 
     func write(to writer: inout ByteWriter) {

@@ -73,7 +73,7 @@ extension ChatQueries {
 
     private func isShown(_ blob: BlobID, to user: UserID) throws -> Bool {
         let (parts, isPartial) = try gather(ShownQuestion(user: user, blob: blob))
-        if parts.contains(where: { !$0.items.isEmpty }) { return true }
+        if parts.contains(where: { !$0.isEmpty }) { return true }
         if isPartial { throw RemoteError.silent }
         return false
     }

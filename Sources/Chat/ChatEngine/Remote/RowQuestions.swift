@@ -2,175 +2,113 @@ import Bytes
 import ChatModel
 
 /// Which of a user's next conversations have changed?
-struct ChangesQuestion: RowQuestion {
+struct ChangesQuestion: RowQuestion, PortableRecord {
     static let kind = QuestionKind.changes
 
-    struct ShardTurn: Portable {
-        let shard: UInt32
-        let turn: Turn
+    struct ShardTurn: PortableRecord {
+        var shard: UInt32
+        var turn: Turn
+
+        static var blank: Self { Self(shard: 0, turn: 0) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field(&shard, as: .shard)
+            try coder.field(&turn)
+        }
     }
 
-    struct Part: Portable {
+    struct Part: PortableRecord {
         /// Where the shards in scope stand.
-        let turns: [ShardTurn]
+        var turns: [ShardTurn]
         var changed: [ConversationID] = []
         /// The last conversation that was looked at, unless all were.
         var last: ConversationID?
+
+        static var blank: Self { Self(turns: []) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.fields(&turns, &changed, &last)
+        }
     }
 
-    let user: UserID
-    let last: ConversationID?
+    var user: UserID
+    var last: ConversationID?
     /// What the client knows of the user's shard.
-    let ownTurn: Turn
-    let known: [ShardTurn]
+    var ownTurn: Turn
+    var known: [ShardTurn]
 
     func answer(in queries: ChatQueries<some RowView>) throws -> Part { try queries.answer(self) }
+
+    static var blank: Self { Self(user: .zero, last: nil, ownTurn: 0, known: []) }
+
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &last)
+        try coder.fields(&ownTurn, &known)
+    }
 }
 
 /// Which are the best places of a user's list below a cursor?
-struct ListQuestion: RowQuestion {
-    typealias Part = Found<ListPlace>
+struct ListQuestion: RowQuestion, PortableRecord {
+    typealias Part = [ListPlace]
     static let kind = QuestionKind.list
 
-    let user: UserID
-    let cursor: ListPlace?
-    let count: Int
-    let haveLeft: Bool
+    var user: UserID
+    var cursor: ListPlace?
+    var count: Int
+    var haveLeft: Bool
 
-    func answer(in queries: ChatQueries<some RowView>) throws -> Found<ListPlace> {
-        Found(try queries.answer(self))
+    func answer(in queries: ChatQueries<some RowView>) throws -> [ListPlace] {
+        try queries.answer(self)
+    }
+
+    static var blank: Self { Self(user: .zero, cursor: nil, count: 0, haveLeft: false) }
+
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &cursor)
+        try coder.field(&count, as: .number(max: 1 << 20))
+        try coder.field(&haveLeft)
     }
 }
 
 /// Which of some people share a conversation with a user?
-struct CompanyQuestion: RowQuestion {
-    typealias Part = Found<UserID>
+struct CompanyQuestion: RowQuestion, PortableRecord {
+    typealias Part = [UserID]
     static let kind = QuestionKind.company
 
-    let user: UserID
-    let others: Set<UserID>
-    let areContacts: Bool
+    var user: UserID
+    var others: Set<UserID>
+    var areContacts: Bool
     var unlisted: [ConversationID] = []
 
-    func answer(in queries: ChatQueries<some RowView>) throws -> Found<UserID> {
-        Found(try queries.answer(self).sorted())
+    func answer(in queries: ChatQueries<some RowView>) throws -> [UserID] {
+        try queries.answer(self).sorted()
+    }
+
+    static var blank: Self { Self(user: .zero, others: [], areContacts: false) }
+
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        var ascending = others.sorted()
+        // The unlisted conversations are the asker's own, so they stay behind.
+        try coder.fields(&user, &ascending, &areContacts)
+        others = Set(ascending)
     }
 }
 
 /// In which conversation may a user see a file? One is enough.
-struct ShownQuestion: RowQuestion {
-    typealias Part = Found<ConversationID>
+struct ShownQuestion: RowQuestion, PortableRecord {
+    typealias Part = [ConversationID]
     static let kind = QuestionKind.shown
 
-    let user: UserID
-    let blob: BlobID
+    var user: UserID
+    var blob: BlobID
 
-    func answer(in queries: ChatQueries<some RowView>) throws -> Found<ConversationID> {
-        Found(try queries.answer(self))
-    }
-}
-
-/// A part that is only a list.
-struct Found<Item: Portable>: Portable {
-    let items: [Item]
-
-    init(_ items: [Item]) { self.items = items }
-    init(from reader: inout ByteReader) throws { items = try reader.readList() }
-    func write(to writer: inout ByteWriter) { writer.write(list: items) }
-}
-
-// MARK: Bytes
-
-extension ChangesQuestion {
-    init(from reader: inout ByteReader) throws {
-        self.init(
-            user: try reader.readID(), last: try reader.readOptionalID(),
-            ownTurn: try reader.readVarint(), known: try reader.readList())
+    func answer(in queries: ChatQueries<some RowView>) throws -> [ConversationID] {
+        try queries.answer(self)
     }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: user)
-        writer.write(optionalID: last)
-        writer.write(varint: ownTurn)
-        writer.write(list: known)
-    }
-}
+    static var blank: Self { Self(user: .zero, blob: .zero) }
 
-extension ChangesQuestion.ShardTurn {
-    init(from reader: inout ByteReader) throws {
-        self.init(shard: try reader.readShard(), turn: try reader.readVarint())
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(shard: shard)
-        writer.write(varint: turn)
-    }
-}
-
-extension ChangesQuestion.Part {
-    init(from reader: inout ByteReader) throws {
-        self.init(
-            turns: try reader.readList(), changed: try reader.readIDs(),
-            last: try reader.readOptionalID())
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(list: turns)
-        writer.write(ids: changed)
-        writer.write(optionalID: last)
-    }
-}
-
-extension ListQuestion {
-    init(from reader: inout ByteReader) throws {
-        self.init(
-            user: try reader.readID(),
-            cursor: try reader.readFlag() ? try ListPlace(from: &reader) : nil,
-            count: try reader.readCount(max: 1 << 20), haveLeft: try reader.readFlag())
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: user)
-        writer.write(flag: cursor != nil)
-        cursor?.write(to: &writer)
-        writer.write(varint: UInt64(count))
-        writer.write(flag: haveLeft)
-    }
-}
-
-extension ListPlace: Portable {
-    init(from reader: inout ByteReader) throws {
-        (atMs, conversation) = (try reader.readVarint(), try reader.readID())
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: atMs)
-        writer.write(id: conversation)
-    }
-}
-
-extension CompanyQuestion {
-    init(from reader: inout ByteReader) throws {
-        self.init(
-            user: try reader.readID(), others: Set(try reader.readIDs()),
-            areContacts: try reader.readFlag())
-    }
-
-    /// The unlisted conversations are the asker's own, so they stay behind.
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: user)
-        writer.write(ids: others.sorted())
-        writer.write(flag: areContacts)
-    }
-}
-
-extension ShownQuestion {
-    init(from reader: inout ByteReader) throws {
-        self.init(user: try reader.readID(), blob: try reader.readID())
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: user)
-        writer.write(id: blob)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &blob)
     }
 }

@@ -3,39 +3,29 @@ import ChatModel
 import LSMTree
 
 /// Keys that a reader wants from another node. It gets them from one end on, up to some bytes.
-package struct WantedRows: Hashable, Portable {
+package struct WantedRows: Hashable, PortableRecord {
     /// No reply has much more than this.
     package static let replyBytesMax = 1 << 20
 
-    let keyspace: Keyspace
-    let lower: [UInt8]
-    let upper: [UInt8]
+    var keyspace: Keyspace
+    var lower: [UInt8]
+    var upper: [UInt8]
     var isReversed = false
     /// The rows end with the first that reaches this size.
-    package let bytesMax: Int
+    package private(set) var bytesMax: Int
 }
 
 extension WantedRows {
-    /// See ``Portable``.
-    package init(from reader: inout ByteReader) throws {
-        let start = reader.offset
-        self.init(
-            keyspace: Keyspace(rawValue: try reader.readByte()),
-            lower: try reader.readPrefixedBytes(), upper: try reader.readPrefixedBytes(),
-            isReversed: try reader.readFlag(),
-            bytesMax: try reader.readCount(max: Self.replyBytesMax))
-        guard KeySchema.all.contains(where: { $0.keyspace == keyspace }), lower.precedes(upper),
-            max(lower.count, upper.count) <= TreeOptions.keyBytesMax
-        else { throw DecodeError.invalid(offset: start, what: "range of rows") }
-    }
+    package static var blank: Self { Self(keyspace: .meta, lower: [], upper: [], bytesMax: 0) }
 
-    /// See ``Portable``.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(keyspace.rawValue)
-        writer.write(prefixed: lower)
-        writer.write(prefixed: upper)
-        writer.write(flag: isReversed)
-        writer.write(varint: UInt64(bytesMax))
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&keyspace, &lower, &upper)
+        try coder.field(&isReversed)
+        try coder.field(&bytesMax, as: .number(max: Self.replyBytesMax))
+        try coder.require(
+            KeySchema.all.contains { $0.keyspace == keyspace } && lower.precedes(upper)
+                && max(lower.count, upper.count) <= TreeOptions.keyBytesMax,
+            "range of rows")
     }
 }
 
@@ -100,17 +90,17 @@ package struct RowSpan: Equatable, Portable {
         }
     }
 
-    /// See ``Portable``.
-    package init(from reader: inout ByteReader) throws {
-        try self.init(
-            Keyspace(rawValue: try reader.readByte()), try reader.readPrefixedBytes(),
-            try reader.readPrefixedBytes(), try reader.readPrefixedBytes())
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        let start = reader.offset
+        guard let span = try? Self(reader.read(), reader.read(), reader.read(), reader.read())
+        else {
+            throw .invalid(offset: start, what: "span of rows")
+        }
+        self = span
     }
 
-    /// See ``Portable``.
     package func write(to writer: inout ByteWriter) {
-        writer.write(keyspace.rawValue)
-        for field in [lower, upper, bytes] { writer.write(prefixed: field) }
+        writer.write(kind: keyspace.rawValue, lower, upper, bytes)
     }
 
     /// Visits the rows of a part of the span. Returns false as soon as `body` does.

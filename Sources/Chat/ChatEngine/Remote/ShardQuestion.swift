@@ -1,7 +1,8 @@
-package import ChatModel
+package import Bytes
+import ChatModel
 
 /// The number by which a source knows a ``ShardQuestion``.
-package enum QuestionKind: UInt8, Sendable {
+package enum QuestionKind: UInt8, PortableCase {
     case changes = 1
     case list, company, shown, searchTerms, search, suggestion
 

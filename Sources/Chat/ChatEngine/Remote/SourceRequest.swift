@@ -2,43 +2,57 @@ package import Bytes
 package import ChatModel
 
 /// A shard as a reader knows it. Two nodes that count the same splits mean the same slots.
-package struct ShardVersion: Equatable, Portable {
+package struct ShardVersion: Equatable, PortableRecord {
     /// Its number.
-    package let shard: UInt32
-    let splitCount: Int
+    package private(set) var shard: UInt32
+    var splitCount: Int
 
+}
+
+extension ShardVersion {
     package init(_ shard: UInt32, in map: ShardMap) {
         (self.shard, splitCount) = (shard, map.finishedSplits(of: shard).count)
     }
 
-    /// See ``Portable``.
-    package init(from reader: inout ByteReader) throws {
-        (shard, splitCount) = (try reader.readShard(), try reader.readCount())
-    }
+    package static var blank: Self { Self(shard: 0, splitCount: 0) }
 
-    /// See ``Portable``.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(shard: shard)
-        writer.write(varint: UInt64(splitCount))
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&shard, as: .shard)
+        try coder.field(&splitCount)
     }
 }
 
 /// What a read asks of the source of some shards.
 ///
 /// Layout: docs/formats/source-link.md.
-package struct SourceRequest: Equatable, Portable {
+package struct SourceRequest: Equatable, PortableRecord {
     /// What is asked.
-    package enum Body: Equatable, Sendable {
+    package enum Body: Equatable, Portable {
         /// Rows of one shard. The first request pins a snapshot, from which the later ones read.
         case rows([WantedRows], isFirst: Bool)
         /// The bytes of a ``ShardQuestion``.
         case question(QuestionKind, [UInt8])
+
+        package init(from reader: inout ByteReader) throws(DecodeError) {
+            switch try reader.readByte() {
+            case 0: self = try reader.read(Self.question)
+            case 1: self = try reader.read(Self.rows)
+            default: throw reader.unknown("request to a source")
+            }
+        }
+
+        package func write(to writer: inout ByteWriter) {
+            switch self {
+            case .question(let kind, let bytes): writer.write(kind: 0, kind, bytes)
+            case .rows(let wanted, let isFirst): writer.write(kind: 1, wanted, isFirst)
+            }
+        }
     }
 
     /// The shards that it is about.
     package var shards: [ShardVersion]
     /// What is asked.
-    package let body: Body
+    package private(set) var body: Body
 
     /// About how many bytes the request and its reply may take.
     package var weight: Int {
@@ -52,47 +66,25 @@ package struct SourceRequest: Equatable, Portable {
 }
 
 extension SourceRequest {
-    /// See ``Portable``.
-    package init(from reader: inout ByteReader) throws {
-        shards = try reader.readList()
-        body =
-            try reader.readFlag()
-            ? .rows(try reader.readList(), isFirst: try reader.readFlag())
-            : .question(try reader.readCase(), try reader.readPrefixedBytes())
-    }
+    package static var blank: Self { Self(shards: [], body: .rows([], isFirst: false)) }
 
-    /// See ``Portable``.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(list: shards)
-        switch body {
-        case .rows(let wanted, let isFirst):
-            writer.write(flag: true)
-            writer.write(list: wanted)
-            writer.write(flag: isFirst)
-        case .question(let kind, let bytes):
-            writer.write(flag: false)
-            writer.write(kind.rawValue)
-            writer.write(prefixed: bytes)
-        }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&shards, &body)
     }
 }
 
 /// The reply to a request for rows.
-package struct RowsReply: Equatable, Portable {
+package struct RowsReply: Equatable, PortableRecord {
     /// With an unfinished one, the shard has a part of its tables under another prefix.
-    let splits: [Split]
-    let spans: [RowSpan]
+    var splits: [Split]
+    var spans: [RowSpan]
 
     package init(splits: [Split], spans: [RowSpan]) { (self.splits, self.spans) = (splits, spans) }
 
-    /// See ``Portable``.
-    package init(from reader: inout ByteReader) throws {
-        (splits, spans) = (try [Split](reading: &reader), try reader.readList())
-    }
+    package static var blank: Self { Self(splits: [], spans: []) }
 
-    /// See ``Portable``.
-    package func write(to writer: inout ByteWriter) {
-        splits.write(to: &writer)
-        writer.write(list: spans)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&splits, as: .splits)
+        try coder.field(&spans)
     }
 }

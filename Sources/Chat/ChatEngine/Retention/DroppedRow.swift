@@ -7,7 +7,7 @@ import LSMTree
 /// Their tombstones are deleted, and so are the edits, erasures, annotations and expiries among
 /// them. Clients rely on seqs without holes, and marks on the count of messages at each seq. So
 /// this row has two bits for each entry, from which a reader makes one that stands in for it.
-struct DroppedRow: StoredRow {
+struct DroppedRow: StoredRow, PortableRecord {
     /// The entries of one row. The first row begins with seq 1.
     static let entryCount: UInt64 = 256
 
@@ -62,23 +62,17 @@ struct DroppedRow: StoredRow {
         return (Int(place / 64), 1 << (place % 64))
     }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = DroppedRow(mBefore: try reader.readCounter(), latestMs: try reader.readVarint())
-        for word in 0..<4 {
-            (row.messages[word], row.others[word]) = (
-                try reader.readFixed(), try reader.readFixed()
-            )
-        }
-        return row
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: mBefore)
-        writer.write(varint: latestMs)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("mBefore", &mBefore, as: .counter)
+        try coder.field("latestMs", &latestMs, shown: \.asTime)
         for word in 0..<4 {
-            writer.write(fixed: messages[word])
-            writer.write(fixed: others[word])
+            try coder.field(&messages[word], as: .fixed)
+            try coder.field(&others[word], as: .fixed)
         }
+        func count(_ words: [UInt64]) -> Int { words.reduce(0) { $0 + $1.nonzeroBitCount } }
+        coder.show(["messages": count(messages), "others": count(others)])
     }
 }
 

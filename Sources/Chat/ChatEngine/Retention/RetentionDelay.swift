@@ -3,20 +3,17 @@ import ChatModel
 import LSMTree
 
 /// The time after a change of the operator's policy in which it can be taken back without loss.
-struct RetentionDelay: StoredRow {
+struct RetentionDelay: StoredRow, PortableRecord {
     /// What is enforced until then. It keeps whatever the old or the new policy keeps.
     var meanwhile: RetentionPolicy
     /// In the inner time of the meta shard.
     var untilMs: Milliseconds
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        RetentionDelay(
-            meanwhile: try RetentionPolicy(from: &reader), untilMs: try reader.readVarint())
-    }
+    static var blank: Self { Self(meanwhile: .blank, untilMs: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        meanwhile.write(to: &writer)
-        writer.write(varint: untilMs)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("meanwhile", &meanwhile)
+        try coder.field("untilMs", &untilMs, shown: \.asTime)
     }
 }
 

@@ -3,7 +3,7 @@ import ChatModel
 import LSMTree
 
 /// A conversation's retention, and how far it has been carried out.
-struct RetentionRow: StoredRow {
+struct RetentionRow: StoredRow, PortableRecord {
     /// Entries that one command looks at, so that the shard's other work goes on in between.
     static let entriesMax: UInt64 = 256
     /// Nobody may erase the other's messages in a direct conversation, so the other gets a day in
@@ -44,21 +44,17 @@ struct RetentionRow: StoredRow {
         done < last ? (done + 1)...(done + min(last - done, entriesMax)) : nil
     }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        RetentionRow(
-            choice: try Retention(from: &reader), revision: try reader.readVarint(),
-            textSeq: try reader.readVarint(), textM: try reader.readVarint(),
-            filesSeq: try reader.readVarint(), sparedSeq: try reader.readVarint(),
-            sparedUntilMs: try reader.readVarint(), droppedSeq: try RowFormat.readRest(&reader) ?? 0
-        )
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        choice.write(to: &writer)
-        for number in [revision, textSeq, textM, filesSeq, sparedSeq, sparedUntilMs] {
-            writer.write(varint: number)
-        }
-        if droppedSeq > 0 { writer.write(varint: droppedSeq) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("choice", &choice)
+        try coder.field("revision", &revision)
+        try coder.field("textSeq", &textSeq)
+        try coder.field("textM", &textM)
+        try coder.field("filesSeq", &filesSeq)
+        try coder.field("sparedSeq", &sparedSeq)
+        try coder.field("sparedUntilMs", &sparedUntilMs, shown: \.asTime)
+        try coder.field("droppedSeq", &droppedSeq, as: .trailing, shown: \.unlessZero)
     }
 }
 

@@ -26,23 +26,25 @@ struct DedupRow: StoredRow {
     static func kept(_ hash: UInt64, isShort: Bool) -> UInt64 {
         isShort ? (hash & 0xFFFF_FFFF) | 1 : hash
     }
+}
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
+extension DedupRow {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         let expiryMs = try reader.readFixed(UInt64.self)
         switch try reader.readByte() {
         case RowFormat.version:
-            return DedupRow(
+            self.init(
                 expiryMs: expiryMs, seq: try reader.readVarint(), m: try reader.readVarint(),
                 atMs: try reader.readVarint(), contentHash: try reader.readFixed(UInt64.self))
-        case shortVersion:
+        case Self.shortVersion:
             let seq = try reader.readVarint()
             let m = seq &- (try reader.readVarint())
             let zigzag = try reader.readVarint()
             let aheadMs = (zigzag >> 1) ^ (0 &- (zigzag & 1))
-            return DedupRow(
-                expiryMs: expiryMs, seq: seq, m: m, atMs: expiryMs &- usualLifeMs &+ aheadMs,
+            self.init(
+                expiryMs: expiryMs, seq: seq, m: m, atMs: expiryMs &- Self.usualLifeMs &+ aheadMs,
                 contentHash: UInt64(try reader.readFixed(UInt32.self)), isShort: true)
-        default: throw DecodeError.invalid(offset: 8, what: "row version")
+        default: throw .invalid(offset: 8, what: "row version")
         }
     }
 

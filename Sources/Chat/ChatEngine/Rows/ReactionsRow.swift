@@ -2,7 +2,7 @@ import Bytes
 import ChatModel
 
 /// The reactions to one message, counted.
-struct ReactionsRow: StoredRow {
+struct ReactionsRow: StoredRow, PortableRecord {
     /// Most different reactions to one message.
     static let countMax = 50
 
@@ -11,22 +11,11 @@ struct ReactionsRow: StoredRow {
     /// In the order in which each emoji first came.
     var reactions: [Reaction] = []
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = ReactionsRow(changedSeq: try reader.readVarint())
-        for _ in 0..<(try reader.readCount(max: countMax)) {
-            row.reactions.append(
-                Reaction(emoji: try reader.readText(), count: try reader.readVarint()))
-        }
-        return row
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: changedSeq)
-        writer.write(varint: UInt64(reactions.count))
-        for reaction in reactions {
-            writer.write(text: reaction.emoji)
-            writer.write(varint: reaction.count)
-        }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("changedSeq", &changedSeq)
+        try coder.field("reactions", &reactions, as: .list(max: Self.countMax))
     }
 
     /// Counts a reaction that came or went.
@@ -47,19 +36,15 @@ struct ReactionsRow: StoredRow {
 }
 
 /// What one user reacted to a message with.
-struct OwnReactionsRow: StoredRow {
+struct OwnReactionsRow: StoredRow, PortableRecord {
     /// Most reactions of one member to one message.
     static let countMax = 10
 
     var emoji: [String] = []
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        let count = try reader.readCount(max: countMax)
-        return OwnReactionsRow(emoji: try (0..<count).map { _ in try reader.readText() })
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(emoji.count))
-        for emoji in emoji { writer.write(text: emoji) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("emoji", &emoji, as: .list(max: Self.countMax)) { $0.map(\.asText).asField }
     }
 }

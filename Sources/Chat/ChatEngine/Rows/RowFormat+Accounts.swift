@@ -2,7 +2,7 @@ import Bytes
 import ChatModel
 
 /// A user's public side.
-struct ProfileRow: StoredRow {
+struct ProfileRow: StoredRow, PortableRecord {
     var name: String
     var displayName: String
     var avatar = ""
@@ -10,25 +10,19 @@ struct ProfileRow: StoredRow {
     /// When the shown name or the picture was last changed, if since version 0.1.0.
     var changedMs: Milliseconds?
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = ProfileRow(
-            name: try reader.readText(), displayName: try reader.readText(),
-            avatar: try reader.readText(), isLastSeenVisible: try reader.readFlag())
-        row.changedMs = try RowFormat.readRest(&reader)
-        return row
-    }
+    static var blank: Self { Self(name: "", displayName: "") }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(text: name)
-        writer.write(text: displayName)
-        writer.write(text: avatar)
-        writer.write(flag: isLastSeenVisible)
-        if let changedMs { writer.write(varint: changedMs) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("name", &name, shown: \.asText)
+        try coder.field("displayName", &displayName, shown: \.asText)
+        try coder.field("avatar", &avatar, shown: \.asBlob)
+        try coder.field("isLastSeenVisible", &isLastSeenVisible)
+        try coder.field("changedMs", &changedMs, as: .zeroForNil(.trailing), shown: \.?.asTime)
     }
 }
 
 /// A signed-in device; revoking deletes the row.
-struct DeviceRow: StoredRow {
+struct DeviceRow: StoredRow, PortableRecord {
     var createdAtMs: Milliseconds
     var name: String
     /// The last use that was noted.
@@ -41,6 +35,8 @@ struct DeviceRow: StoredRow {
 
     static let secretsMax: Int = 16
 
+    private var hasSecrets: Bool { needsSecret || !secretHashes.isEmpty }
+
     /// When it was last used, to a day.
     var lastUsedMs: Milliseconds { usedAtMs ?? createdAtMs }
 
@@ -49,39 +45,27 @@ struct DeviceRow: StoredRow {
         max(nowMs, lastUsedMs) - min(nowMs, lastUsedMs) >= 86_400_000
     }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = DeviceRow(
-            createdAtMs: try reader.readVarint(), name: try reader.readText())
-        if reader.remaining == 0 { return row }
-        let (start, usedAtMs) = (reader.offset, try reader.readVarint())
-        row.usedAtMs = usedAtMs == 0 ? nil : usedAtMs
-        if reader.remaining == 0, usedAtMs > 0 { return row }
-        row.needsSecret = try reader.readFlag()
-        for _ in 0..<(try reader.readCount(max: secretsMax)) {
-            row.secretHashes.append(Array(try reader.readRaw(16)))
-        }
-        guard row.needsSecret || !row.secretHashes.isEmpty else {
-            throw DecodeError.invalid(offset: start, what: "end of a row")
-        }
-        return row
-    }
+    static var blank: Self { Self(createdAtMs: 0, name: "") }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: createdAtMs)
-        writer.write(text: name)
-        guard needsSecret || !secretHashes.isEmpty else {
-            if let usedAtMs { writer.write(varint: usedAtMs) }
-            return
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&createdAtMs)
+        try coder.field("name", &name, shown: \.asText)
+        coder.show(["createdAtMs": createdAtMs.asTime])
+        guard coder.goesOn(if: usedAtMs != nil || hasSecrets) else { return }
+        try coder.field("usedAtMs", &usedAtMs, as: .zeroForNil(), shown: \.?.asTime)
+        guard coder.goesOn(if: hasSecrets) else {
+            return try coder.require(usedAtMs != nil, "end of a row")
         }
-        writer.write(varint: usedAtMs ?? 0)
-        writer.write(flag: needsSecret)
-        writer.write(varint: UInt64(secretHashes.count))
-        for hash in secretHashes { writer.write(raw: hash) }
+        try coder.field("needsSecret", &needsSecret) { $0 ? .flag(true) : nil }
+        try coder.field("secrets", &secretHashes, as: .list(of: .raw(16), max: Self.secretsMax)) {
+            UInt64($0.count).unlessZero
+        }
+        try coder.require(hasSecrets, "end of a row")
     }
 }
 
 /// A conversation in a user's list.
-struct FeedRow: StoredRow {
+struct FeedRow: StoredRow, PortableRecord {
     /// Its place among the user's changes; 0 above level 1.
     var position: UInt64 = 0
     var head: EntrySequence
@@ -94,52 +78,31 @@ struct FeedRow: StoredRow {
     /// Of the user's shard, when the row was written.
     var turn: Turn = 0
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        FeedRow(
-            position: try reader.readVarint(), head: try reader.readVarint(),
-            m: try reader.readVarint(), change: try reader.readVarint(),
-            leftSeq: try reader.readOptionalVarint(), isLarge: try reader.readFlag(),
-            turn: try RowFormat.readRest(&reader) ?? 0)
-    }
+    static var blank: Self { Self(head: 0, m: 0, change: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: position)
-        writer.write(varint: head)
-        writer.write(varint: m)
-        writer.write(varint: change)
-        writer.write(optionalVarint: leftSeq)
-        writer.write(flag: isLarge)
-        if turn > 0 { writer.write(varint: turn) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("position", &position)
+        try coder.field("head", &head)
+        try coder.field("m", &m)
+        try coder.field("change", &change)
+        try coder.field("leftSeq", &leftSeq)
+        try coder.field("isLarge", &isLarge)
+        try coder.field("turn", &turn, as: .trailing)
     }
 }
 
-extension BlobRecord: StoredRow {
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        try CommandCodec.readBlob(&reader)
-    }
-
-    func write(to writer: inout ByteWriter) { CommandCodec.write(self, to: &writer) }
-}
-
-/// A type of the model that has the same bytes in commands and in rows.
-protocol ModelRow: StoredRow {
-    init(from reader: inout ByteReader) throws
-}
-
-extension ModelRow {
-    static func read(_ reader: inout ByteReader) throws -> Self { try Self(from: &reader) }
-}
-
-extension Account: ModelRow {}
-extension BlobFate: ModelRow {}
-extension BotSettings: ModelRow {}
-extension ClusterKey: ModelRow {}
-extension ClusterMap: ModelRow {}
-extension Grant: ModelRow {}
-extension GroupProfile: ModelRow {}
-extension Invitation: ModelRow {}
-extension MentionCursor: ModelRow {}
-extension OwnSettings: ModelRow {}
-extension PushCursor: ModelRow {}
-extension Report: ModelRow {}
-extension RetentionPolicy: ModelRow {}
+// These types of the model have the same bytes in commands and in rows.
+extension Account: StoredRow {}
+extension BlobFate: StoredRow {}
+extension BlobRecord: StoredRow {}
+extension BotSettings: StoredRow {}
+extension ClusterKey: StoredRow {}
+extension ClusterMap: StoredRow {}
+extension Grant: StoredRow {}
+extension GroupProfile: StoredRow {}
+extension Invitation: StoredRow {}
+extension MentionCursor: StoredRow {}
+extension OwnSettings: StoredRow {}
+extension PushCursor: StoredRow {}
+extension Report: StoredRow {}
+extension RetentionPolicy: StoredRow {}

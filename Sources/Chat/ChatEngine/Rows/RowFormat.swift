@@ -11,14 +11,7 @@ enum RowFormat {
 
     /// What stands at the end of a row only when it is not 0.
     static func readRest(_ reader: inout ByteReader) throws(DecodeError) -> UInt64? {
-        reader.remaining > 0 ? try readAboveZero(&reader) : nil
-    }
-
-    static func readAboveZero(_ reader: inout ByteReader) throws(DecodeError) -> UInt64 {
-        let start = reader.offset
-        let value = try reader.readVarint()
-        guard value > 0 else { throw .invalid(offset: start, what: "end of a row") }
-        return value
+        reader.remaining > 0 ? try reader.readAboveZero() : nil
     }
 
     static func expectVersion(_ reader: inout ByteReader) throws(DecodeError) {
@@ -30,11 +23,9 @@ enum RowFormat {
 }
 
 /// A row's value: the version, then its fields.
-protocol StoredRow: Equatable, Sendable {
+protocol StoredRow: Portable, Equatable {
     /// False for a row that places the version among its fields.
     static var startsWithVersion: Bool { get }
-    static func read(_ reader: inout ByteReader) throws -> Self
-    func write(to writer: inout ByteWriter)
 }
 
 extension StoredRow {
@@ -43,7 +34,7 @@ extension StoredRow {
     init(decoding bytes: [UInt8]) throws {
         self = try ByteReader.readAll(bytes) { reader in
             if Self.startsWithVersion { try RowFormat.expectVersion(&reader) }
-            return try Self.read(&reader)
+            return try Self(from: &reader)
         }
     }
 
@@ -100,30 +91,36 @@ struct HeadRow: StoredRow {
     func isSmall(_ limits: Limits) -> Bool {
         memberCount <= UInt64(clamping: limits.smallGroupMembers)
     }
+}
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
+extension HeadRow {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         let bits = try reader.readByte()
-        let flags = open | adminsOnly | drifted | turned | shortDedup | encrypted
+        let flags =
+            Self.open | Self.adminsOnly | Self.drifted | Self.turned | Self.shortDedup
+            | Self.encrypted
         guard let kind = ConversationKind(rawValue: bits & ~flags) else {
-            throw DecodeError.invalid(offset: 1, what: "conversation kind")
+            throw .invalid(offset: 1, what: "conversation kind")
         }
-        let counters = try (0..<5).map { _ in try reader.readVarint() }
-        var row = HeadRow(
+        let (seq, m, change) = (
+            try reader.readVarint(), try reader.readVarint(), try reader.readVarint()
+        )
+        let counts = (try reader.readVarint(), try reader.readVarint())
+        self.init(
             kind: kind, createdBy: try reader.readID(), lastAtMs: try reader.readVarint(),
             title: try reader.readText())
-        (row.seq, row.m, row.change) = (counters[0], counters[1], counters[2])
-        (row.memberCount, row.ownerCount) = (counters[3], counters[4])
-        (row.isOpen, row.isAdminsOnly) = (bits & open != 0, bits & adminsOnly != 0)
-        guard row.m <= row.seq else { throw DecodeError.invalid(offset: 3, what: "m") }
-        row.hasOnlyShortDedup = bits & shortDedup != 0
-        if bits & drifted != 0 { row.driftMs = try RowFormat.readAboveZero(&reader) }
-        if bits & turned != 0 { row.turn = try RowFormat.readAboveZero(&reader) }
-        if bits & encrypted != 0 { row.keyEpoch = try NewestKeyEpoch.read(&reader) }
-        if reader.remaining == 0 { return row }
+        (self.seq, self.m, self.change) = (seq, m, change)
+        (memberCount, ownerCount) = counts
+        (isOpen, isAdminsOnly) = (bits & Self.open != 0, bits & Self.adminsOnly != 0)
+        guard self.m <= self.seq else { throw .invalid(offset: 3, what: "m") }
+        hasOnlyShortDedup = bits & Self.shortDedup != 0
+        if bits & Self.drifted != 0 { driftMs = try reader.readAboveZero() }
+        if bits & Self.turned != 0 { turn = try reader.readAboveZero() }
+        if bits & Self.encrypted != 0 { keyEpoch = try NewestKeyEpoch(from: &reader) }
+        if reader.remaining == 0 { return }
         let openSince = try reader.readVarint()
-        row.openSince = openSince > 0 ? openSince : nil
-        if reader.remaining > 0 || openSince == 0 { row.eras = try EntryEras(&reader) }
-        return row
+        self.openSince = openSince > 0 ? openSince : nil
+        if reader.remaining > 0 || openSince == 0 { eras = try reader.read() }
     }
 
     func write(to writer: inout ByteWriter) {
@@ -142,7 +139,7 @@ struct HeadRow: StoredRow {
         if turn != 0 { writer.write(varint: turn) }
         keyEpoch?.write(to: &writer)
         if openSince != nil || !eras.isEmpty { writer.write(varint: openSince ?? 0) }
-        if !eras.isEmpty { eras.write(&writer) }
+        if !eras.isEmpty { eras.write(to: &writer) }
     }
 }
 
@@ -203,40 +200,41 @@ struct MemberRow: StoredRow {
     private static let guest: UInt8 = 0x40
     private static let barred: UInt8 = 0x20
     private static let programShift: UInt8 = 3
+}
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
+extension MemberRow {
+    init(from reader: inout ByteReader) throws(DecodeError) {
         let roles = try reader.readByte()
-        let program = roles >> programShift & 3
+        let program = roles >> Self.programShift & 3
         guard let role = Role(rawValue: roles & 7), program < 3 else {
-            throw DecodeError.invalid(offset: 1, what: "role")
+            throw .invalid(offset: 1, what: "role")
         }
-        var row = MemberRow(
+        self.init(
             role: role, joinedSeq: try reader.readVarint(),
             floor: try reader.readVarint(), joinedM: try reader.readVarint())
-        guard row.floor >= 1, row.floor <= row.joinedSeq else {
-            throw DecodeError.invalid(offset: 2, what: "floor")
+        guard floor >= 1, floor <= joinedSeq else {
+            throw .invalid(offset: 2, what: "floor")
         }
-        row.hasTakenPart = roles & Self.notTakenPart == 0
-        row.isGuest = roles & guest != 0
-        row.isBarred = roles & barred != 0
-        row.program = ProgramKind(rawValue: program)
+        hasTakenPart = roles & Self.notTakenPart == 0
+        isGuest = roles & Self.guest != 0
+        isBarred = roles & Self.barred != 0
+        self.program = ProgramKind(rawValue: program)
         let start = reader.offset
         let left = try reader.readByte()
-        guard left <= 2 else { throw DecodeError.invalid(offset: start, what: "left") }
+        guard left <= 2 else { throw .invalid(offset: start, what: "left") }
         if left > 0 {
-            row.left = LeftMark(
+            self.left = LeftMark(
                 seq: try reader.readVarint(), m: try reader.readVarint(),
                 memberCount: left == 2 ? try reader.readVarint() : 0)
         }
         if reader.remaining > 0 {
-            row.earlier = try Self.readEarlier(&reader, below: row.floor)
+            earlier = try Self.readEarlier(&reader, below: floor)
         }
-        return row
     }
 
     private static func readEarlier(
         _ reader: inout ByteReader, below floor: EntrySequence
-    ) throws -> Stretches {
+    ) throws(DecodeError) -> Stretches {
         let start = reader.offset
         var ranges: [ClosedRange<EntrySequence>] = []
         for _ in 0..<(try reader.readCount(max: Stretches.countMax)) {
@@ -277,19 +275,8 @@ struct MemberRow: StoredRow {
 }
 
 /// The sender of an erased message.
-extension Identifier: StoredRow {
-    static func read(_ reader: inout ByteReader) throws -> Self { try reader.readID() }
-    func write(to writer: inout ByteWriter) { writer.write(id: self) }
-}
-
+extension Identifier: StoredRow {}
 /// Last seen, a work row's change, a feed's head at level 1.
-extension UInt64: StoredRow {
-    static func read(_ reader: inout ByteReader) throws -> Self { try reader.readVarint() }
-    func write(to writer: inout ByteWriter) { writer.write(varint: self) }
-}
-
+extension UInt64: StoredRow {}
 /// A former title.
-extension String: StoredRow {
-    static func read(_ reader: inout ByteReader) throws -> Self { try reader.readText() }
-    func write(to writer: inout ByteWriter) { writer.write(text: self) }
-}
+extension String: StoredRow {}

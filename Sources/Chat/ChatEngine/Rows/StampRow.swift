@@ -60,18 +60,19 @@ struct StampRow: StoredRow {
     func hasOtherTimes(than last: StampRow) -> Bool {
         falls.areOther(than: last.falls) && (ms > last.ms || last.ms - ms > Self.longestStepMs)
     }
+}
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = StampRow()
-        row.ms = try reader.readVarint()
-        row.innerMs = row.ms
-        if reader.remaining == 0 { return row }
-        row.level = ShardLevel(rawValue: try reader.readByte())
-        if OldRules(row.level).hasOneTime { throw DecodeError.invalid(offset: 2, what: "level") }
-        row.innerMs = try reader.readVarint()
-        row.falls = try ClockFalls(&reader)
-        row.turn = 1 &+ (try RowFormat.readRest(&reader) ?? 0)
-        return row
+extension StampRow {
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init()
+        ms = try reader.readVarint()
+        innerMs = ms
+        if reader.remaining == 0 { return }
+        self.level = ShardLevel(rawValue: try reader.readByte())
+        if OldRules(self.level).hasOneTime { throw .invalid(offset: 2, what: "level") }
+        innerMs = try reader.readVarint()
+        falls = try reader.read()
+        turn = 1 &+ (try RowFormat.readRest(&reader) ?? 0)
     }
 
     func write(to writer: inout ByteWriter) {
@@ -79,7 +80,7 @@ struct StampRow: StoredRow {
         if OldRules(level).hasOneTime { return }
         writer.write(level.rawValue)
         writer.write(varint: innerMs)
-        falls.write(&writer)
+        falls.write(to: &writer)
         if turn > 1 { writer.write(varint: turn - 1) }
     }
 }

@@ -22,7 +22,7 @@ struct WrongCodes: Equatable {
 
 /// The second factor of an account. The row stays when the factor is turned off, so that a restore
 /// learns of that and revives no code.
-struct SecondFactorRow: StoredRow {
+struct SecondFactorRow: StoredRow, PortableRecord {
     private static let usedStepsMax: Int = 8
 
     /// Counts the secrets that the account has had.
@@ -61,28 +61,21 @@ struct SecondFactorRow: StoredRow {
 
     mutating func turnOff() { self = SecondFactorRow(secretNumber: secretNumber) }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        var row = SecondFactorRow(
-            secretNumber: try reader.readVarint(), secret: try reader.readPrefixedBytes(),
-            spareHashes: try reader.readSpareHashes(),
-            usedSteps: try (0..<reader.readCount(max: usedStepsMax)).map { _ in
-                try reader.readVarint()
-            }, wrong: WrongCodes(count: try reader.readVarint(), lastMs: try reader.readVarint()))
-        if let count = try RowFormat.readRest(&reader) {
-            row.wrongToTurnOff = WrongCodes(count: count, lastMs: try reader.readVarint())
-        }
-        return row
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: secretNumber)
-        writer.write(prefixed: secret)
-        writer.write(spareHashes: spareHashes)
-        writer.write(varint: UInt64(usedSteps.count))
-        for number in usedSteps + [wrong.count, wrong.lastMs] { writer.write(varint: number) }
-        guard wrongToTurnOff.count > 0 else { return }
-        writer.write(varint: wrongToTurnOff.count)
-        writer.write(varint: wrongToTurnOff.lastMs)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        coder.show(["isOn": isOn])
+        try coder.field("secretNumber", &secretNumber)
+        try coder.field("secret", &secret, shown: \.asSecret)
+        try coder.field(
+            "spareCodes", &spareHashes, as: .list(max: SecondFactorChange.spareCount),
+            shown: \.count.asField)
+        try coder.field("usedSteps", &usedSteps, as: .list(max: Self.usedStepsMax))
+        try coder.field("failures", &wrong.count)
+        try coder.field("failedAtMs", &wrong.lastMs, shown: \.asTime)
+        try coder.field(
+            "failuresToTurnOff", &wrongToTurnOff.count, as: .trailing, shown: \.unlessZero)
+        if wrongToTurnOff.count > 0 { try coder.field(&wrongToTurnOff.lastMs) }
     }
 }
 

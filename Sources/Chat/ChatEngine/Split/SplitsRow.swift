@@ -4,7 +4,7 @@ package import LSMTree
 
 /// The splits of one shard. These rows are the truth about who owns a slot. The row of the meta
 /// shard holds the split that was reserved last.
-struct SplitsRow: StoredRow {
+struct SplitsRow: StoredRow, PortableRecord {
     /// Only the last may be unfinished.
     var splits: [Split] = []
     /// While rows of the shard's tables are being moved: the rest of the next one's key.
@@ -12,16 +12,13 @@ struct SplitsRow: StoredRow {
 
     var unfinished: Split? { splits.last.flatMap { $0.isFinished ? nil : $0 } }
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        SplitsRow(
-            splits: try [Split](reading: &reader),
-            cursor: try reader.readFlag() ? try reader.readPrefixedBytes() : nil)
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        splits.write(to: &writer)
-        writer.write(flag: cursor != nil)
-        if let cursor { writer.write(prefixed: cursor) }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("splits", &splits, as: .splits)
+        coder.show(["isMovingRows": cursor != nil])
+        // The cursor is the key of a row, which may contain a name or an invitation's code.
+        try coder.field("cursor", &cursor, shown: \.?.asSecret)
     }
 }
 

@@ -3,24 +3,22 @@ import ChatModel
 import LSMTree
 
 /// Consecutive entries that are all hidden replies, erased or not: only their threads show them.
-struct ReplyRun: StoredRow {
+struct ReplyRun: StoredRow, PortableRecord {
     var seqs: Range<EntrySequence>
     /// The hidden replies before it.
     var countBefore: UInt64
     /// The lowest root among its replies.
     var oldestRoot: EntrySequence
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        let (first, count) = (try reader.readCounter(), try reader.readCounter())
-        return ReplyRun(
-            seqs: first..<first + count, countBefore: try reader.readCounter(),
-            oldestRoot: try reader.readVarint())
-    }
+    static var blank: Self { Self(seqs: 0..<0, countBefore: 0, oldestRoot: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        for number in [seqs.lowerBound, UInt64(seqs.count), countBefore, oldestRoot] {
-            writer.write(varint: number)
-        }
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        var (first, count) = (seqs.lowerBound, seqs.upperBound - seqs.lowerBound)
+        try coder.field("firstSeq", &first, as: .counter)
+        try coder.field("count", &count, as: .counter)
+        seqs = first..<first + count
+        try coder.field("countBefore", &countBefore, as: .counter)
+        try coder.field("oldestRoot", &oldestRoot)
     }
 }
 

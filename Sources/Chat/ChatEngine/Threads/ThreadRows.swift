@@ -3,56 +3,50 @@ import ChatModel
 import LSMTree
 
 /// A thread that has replies which are not erased. It goes with the last of them.
-struct ThreadRow: StoredRow {
+struct ThreadRow: StoredRow, PortableRecord {
     var replyCount: UInt64 = 0
     /// The newest reply, erased or not.
     var lastSeq: EntrySequence = 0
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        ThreadRow(replyCount: try reader.readCounter(), lastSeq: try reader.readCounter())
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: replyCount)
-        writer.write(varint: lastSeq)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("replyCount", &replyCount, as: .counter)
+        try coder.field("lastSeq", &lastSeq, as: .counter)
     }
 }
 
 /// A reply that is not erased, with all that summaries and counts need to know of it.
-struct ReplyRow: StoredRow {
+struct ReplyRow: StoredRow, PortableRecord {
     var sender: UserID
     var atMs: Milliseconds
     var isAlsoInConversation: Bool
     /// Imported history is unread for nobody.
     var isImported: Bool
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        ReplyRow(
-            sender: try reader.readID(), atMs: try reader.readVarint(),
-            isAlsoInConversation: try reader.readFlag(), isImported: try reader.readFlag())
+    static var blank: Self {
+        Self(sender: .zero, atMs: 0, isAlsoInConversation: false, isImported: false)
     }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: sender)
-        writer.write(varint: atMs)
-        writer.write(flag: isAlsoInConversation)
-        writer.write(flag: isImported)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("sender", &sender)
+        try coder.field("atMs", &atMs, shown: \.asTime)
+        try coder.field("isAlsoInConversation", &isAlsoInConversation)
+        try coder.field("isImported", &isImported)
     }
 }
 
 /// A member's mark in one thread.
-struct ThreadMarkRow: StoredRow {
+struct ThreadMarkRow: StoredRow, PortableRecord {
     var read: EntrySequence = 0
     /// They follow the replies above this seq; nil if they do not follow.
     var followsAfter: EntrySequence?
 
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        ThreadMarkRow(read: try reader.readCounter(), followsAfter: try reader.readOptionalVarint())
-    }
+    static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: read)
-        writer.write(optionalVarint: followsAfter)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("read", &read, as: .counter)
+        try coder.field("followsAfter", &followsAfter)
     }
 }
 

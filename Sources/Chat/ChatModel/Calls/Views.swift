@@ -1,3 +1,5 @@
+package import Bytes
+
 /// A user as others see them.
 package struct UserView: Equatable, Sendable {
     /// Who.
@@ -291,14 +293,14 @@ package struct FeedChanges: Equatable, Sendable {
 }
 
 /// How present a user is.
-package enum PresenceState: UInt8, Sendable {
+package enum PresenceState: UInt8, PortableCase {
     case offline = 1
     case away = 2
     case online = 3
 }
 
 /// A user's presence, as the asker may see it.
-package struct PresenceView: Equatable, Sendable {
+package struct PresenceView: Equatable, PortableRecord {
     /// Who.
     package var user: UserID
     /// How present.
@@ -310,6 +312,12 @@ package struct PresenceView: Equatable, Sendable {
         self.user = user
         self.state = state
         self.lastSeenMs = lastSeenMs
+    }
+
+    package static var blank: Self { Self(user: .zero, state: .offline, lastSeenMs: nil) }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &state, &lastSeenMs)
     }
 }
 

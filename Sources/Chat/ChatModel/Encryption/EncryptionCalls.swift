@@ -1,8 +1,10 @@
+package import Bytes
+
 // What the calls about identities and key epochs carry. Their bytes are unchecked, since neither
 // side trusts the other: each parses them itself.
 
 /// One of an account's identities, as its owner posts and gets it.
-package struct OwnIdentity: Equatable, Sendable {
+package struct OwnIdentity: Equatable, PortableRecord {
     /// An account keeps so many.
     package static let keptMax = 20
 
@@ -23,6 +25,14 @@ package struct OwnIdentity: Equatable, Sendable {
     package var hasBackupLength: Bool {
         let (secrets, rest) = (backup.count - 92).quotientAndRemainder(dividingBy: 16)
         return (0..<Self.keptMax).contains(secrets) && rest == 0
+    }
+
+    package static var blank: Self { Self(version: 0, identity: [], backup: []) }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("version", &version)
+        try coder.field("publicKeyStart", &identity) { Array($0.prefix(8)).asHex }
+        try coder.field("backup", &backup, shown: \.asSecret)
     }
 }
 
@@ -70,9 +80,9 @@ package struct KeyEpochPage: Equatable, Sendable {
 }
 
 /// Keys of earlier key epochs, wrapped anew for a member who has replaced their identity.
-package struct SharedKeys: Equatable, Sendable {
+package struct SharedKeys: Equatable, PortableRecord {
     /// The key of one key epoch.
-    package struct Key: Equatable, Sendable {
+    package struct Key: Equatable, PortableRecord {
         /// Its number.
         package var keyEpoch: UInt32
         /// A ``WrappedKey``.
@@ -81,6 +91,12 @@ package struct SharedKeys: Equatable, Sendable {
         package init(keyEpoch: UInt32, key: [UInt8]) {
             self.keyEpoch = keyEpoch
             self.key = key
+        }
+
+        package static var blank: Self { Self(keyEpoch: 0, key: []) }
+
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.fields(&keyEpoch, &key)
         }
     }
 
@@ -95,5 +111,12 @@ package struct SharedKeys: Equatable, Sendable {
     package init(user: UserID, keys: [Key]) {
         self.user = user
         self.keys = keys
+    }
+
+    package static var blank: Self { Self(user: .zero, keys: []) }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&user)
+        try coder.field(&keys, as: .list(max: Self.countMax))
     }
 }

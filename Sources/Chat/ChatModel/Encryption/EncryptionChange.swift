@@ -1,7 +1,7 @@
-import Bytes
+package import Bytes
 
 /// What an entry tells of keys: a key epoch began, or keys were shared with somebody.
-package struct EncryptionChange: Equatable, Sendable {
+package struct EncryptionChange: Equatable, PortableRecord {
     /// The number of the newest key epoch.
     package var keyEpoch: UInt32
     /// Who got keys; nil when the key epoch began with this entry.
@@ -12,12 +12,10 @@ package struct EncryptionChange: Equatable, Sendable {
         self.sharedWith = sharedWith
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(keyEpoch: try reader.readVarint32(), sharedWith: try reader.readOptionalID())
-    }
+    package static var blank: Self { Self(keyEpoch: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(keyEpoch))
-        writer.write(optionalID: sharedWith)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("keyEpoch", &keyEpoch)
+        try coder.field("sharedWith", &sharedWith)
     }
 }

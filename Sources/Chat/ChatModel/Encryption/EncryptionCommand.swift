@@ -1,4 +1,4 @@
-package import Bytes
+import Bytes
 
 /// A ``Command`` about identities and key epochs.
 ///
@@ -87,21 +87,5 @@ package enum EncryptionCommand: Equatable, Sendable {
             writer.write(id: user)
             writer.write(role.rawValue)
         }
-    }
-}
-
-extension OwnIdentity {
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            version: try reader.readVarint32(), identity: try reader.readPrefixedBytes(),
-            backup: try reader.readPrefixedBytes())
-    }
-
-    /// Appends its bytes, in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(version))
-        writer.write(prefixed: identity)
-        writer.write(prefixed: backup)
     }
 }

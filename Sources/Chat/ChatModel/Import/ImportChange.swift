@@ -2,7 +2,7 @@ package import Bytes
 
 /// A ``Command`` that brings a part of another program's history into a conversation. It changes
 /// nothing the second time.
-package enum ImportChange: Equatable, Sendable {
+package enum ImportChange: Equatable, Portable {
     /// Founds the conversation if it is new, and adds those who have never been members.
     case open(ImportedConversation)
     /// Appends those that it has never had.
@@ -11,28 +11,24 @@ package enum ImportChange: Equatable, Sendable {
     /// Most messages in one command.
     package static let messagesMax = 200
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
-        case 1: self = .open(try ImportedConversation(from: &reader))
-        case 2: self = .messages(try ImportedMessage.readList(&reader))
-        default: throw .invalid(offset: reader.offset - 1, what: "import change")
+        case 1: self = try reader.read(Self.open)
+        case 2: self = .messages(try reader.readList(max: Self.messagesMax))
+        default: throw reader.unknown("import change")
         }
     }
 
-    func write(to writer: inout ByteWriter) {
+    package func write(to writer: inout ByteWriter) {
         switch self {
-        case .open(let conversation):
-            writer.write(UInt8(1))
-            conversation.write(to: &writer)
-        case .messages(let messages):
-            writer.write(UInt8(2))
-            ImportedMessage.write(messages, to: &writer)
+        case .open(let conversation): writer.write(kind: 1, conversation)
+        case .messages(let messages): writer.write(kind: 2, messages)
         }
     }
 }
 
 /// A conversation of another program.
-package struct ImportedConversation: Equatable, Sendable {
+package struct ImportedConversation: Equatable, PortableRecord {
     /// A direct one has one member beside its owner.
     package var kind: ConversationKind
     /// Of a group.
@@ -59,38 +55,36 @@ package struct ImportedConversation: Equatable, Sendable {
         (self.owner, self.members, self.atMs) = (owner, members, atMs)
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        let byte = try reader.readByte()
-        guard let kind = byte == Self.openGroup ? .group : ConversationKind(rawValue: byte) else {
-            throw .invalid(offset: reader.offset - 1, what: "conversation kind")
-        }
-        self.init(
-            kind: kind, title: try reader.readText(),
-            description: try reader.readText(), owner: try reader.readID(),
-            members: try reader.readIDs(), atMs: try reader.readVarint())
-        isOpen = byte == Self.openGroup
+    package static var blank: Self {
+        Self(kind: .group, title: "", description: "", owner: .zero, members: [], atMs: 0)
     }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(isOpen && kind == .group ? Self.openGroup : kind.rawValue)
-        writer.write(text: title)
-        writer.write(text: description)
-        writer.write(id: owner)
-        writer.write(ids: members)
-        writer.write(varint: atMs)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        var byte = isOpen && kind == .group ? Self.openGroup : kind.rawValue
+        try coder.field(&byte)
+        (kind, isOpen) = (ConversationKind(rawValue: byte) ?? .group, byte == Self.openGroup)
+        try coder.require(isOpen || kind.rawValue == byte, "conversation kind")
+        try coder.fields(&title, &description)
+        try coder.fields(&owner, &members, &atMs)
     }
 }
 
 /// A message of another program.
-package struct ImportedMessage: Equatable, Sendable {
+package struct ImportedMessage: Equatable, PortableRecord {
     /// Somebody's emoji on it.
-    package struct Reaction: Equatable, Sendable {
+    package struct Reaction: Equatable, PortableRecord {
         /// One emoji.
         package var emoji: String
         /// Who put it there.
         package var user: UserID
 
         package init(emoji: String, user: UserID) { (self.emoji, self.user) = (emoji, user) }
+
+        package static var blank: Self { Self(emoji: "", user: .zero) }
+
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.fields(&emoji, &user)
+        }
     }
 
     /// The cid stands for the message's id in the other program.
@@ -118,52 +112,20 @@ package struct ImportedMessage: Equatable, Sendable {
         (self.author, self.atMs, self.content) = (author, atMs, content)
     }
 
-    static func readList(_ reader: inout ByteReader) throws(DecodeError) -> [Self] {
-        var messages: [Self] = []
-        for _ in 0..<(try reader.readCount(max: ImportChange.messagesMax)) {
-            var message = Self(
-                author: Author(user: try reader.readID(), cid: try reader.readID()),
-                atMs: try reader.readVarint(), content: try MessageContent(from: &reader))
-            // Only plain conversations take imports.
-            guard !message.content.isEncrypted, !message.content.isInThread else {
-                throw .invalid(offset: reader.offset, what: "imported content")
-            }
-            message.editedAtMs = try reader.readOptionalVarint()
-            message.replyTo = try reader.readOptionalID()
-            for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-                message.reactions.append(
-                    Reaction(emoji: try reader.readText(), user: try reader.readID()))
-            }
-            let flags = try reader.readByte()
-            guard flags < 16, flags & 12 != 8 else {
-                throw .invalid(offset: reader.offset - 1, what: "flags")
-            }
-            (message.isPinned, message.isFarewell) = (flags & 1 != 0, flags & 2 != 0)
-            (message.isInThread, message.isAlsoInConversation) = (flags & 4 != 0, flags & 8 != 0)
-            messages.append(message)
-        }
-        return messages
+    package static var blank: Self {
+        Self(author: .blank, atMs: 0, content: MessageContent(text: ""))
     }
 
-    static func write(_ messages: [Self], to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(messages.count))
-        for message in messages { message.write(to: &writer) }
-    }
-
-    /// Appends its bytes.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(id: author.user)
-        writer.write(id: author.cid)
-        writer.write(varint: atMs)
-        content.write(to: &writer)
-        writer.write(optionalVarint: editedAtMs)
-        writer.write(optionalID: replyTo)
-        writer.write(varint: UInt64(reactions.count))
-        for reaction in reactions {
-            writer.write(text: reaction.emoji)
-            writer.write(id: reaction.user)
-        }
-        let thread: UInt8 = !isInThread ? 0 : isAlsoInConversation ? 12 : 4
-        writer.write(UInt8((isPinned ? 1 : 0) | (isFarewell ? 2 : 0)) | thread)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&author, &atMs, &content)
+        // Only plain conversations take imports.
+        try coder.require(!content.isEncrypted && !content.isInThread, "imported content")
+        try coder.fields(&editedAtMs, &replyTo, &reactions)
+        var flags: UInt8 = !isInThread ? 0 : isAlsoInConversation ? 12 : 4
+        flags |= UInt8(isPinned ? 1 : 0) | UInt8(isFarewell ? 2 : 0)
+        try coder.field(&flags)
+        try coder.require(flags < 16 && flags & 12 != 8, "flags")
+        (isPinned, isFarewell) = (flags & 1 != 0, flags & 2 != 0)
+        (isInThread, isAlsoInConversation) = (flags & 4 != 0, flags & 8 != 0)
     }
 }

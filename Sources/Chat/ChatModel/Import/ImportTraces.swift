@@ -1,9 +1,9 @@
-import Bytes
+package import Bytes
 
 /// What a conversation on the server has in common with one of an export.
-package struct ImportTraces: Equatable, Sendable {
+package struct ImportTraces: Equatable, PortableRecord {
     /// Where to look, and what for.
-    package struct Question: Equatable, Sendable {
+    package struct Question: Equatable, PortableRecord {
         /// The key of a group, or of one person of a direct conversation.
         package var key: String
         /// The key of the other person.
@@ -17,24 +17,11 @@ package struct ImportTraces: Equatable, Sendable {
             (self.key, self.peer, self.members, self.messages) = (key, peer, members, messages)
         }
 
-        init(from reader: inout ByteReader) throws(DecodeError) {
-            self.init(
-                key: try reader.readText(), peer: try reader.readOptionalText(),
-                members: try reader.readIDs(), messages: [])
-            for _ in 0..<(try reader.readCount(max: ImportChange.messagesMax)) {
-                messages.append(Author(user: try reader.readID(), cid: try reader.readID()))
-            }
-        }
+        package static var blank: Self { Self(key: "", peer: nil, members: [], messages: []) }
 
-        func write(to writer: inout ByteWriter) {
-            writer.write(text: key)
-            writer.write(optionalText: peer)
-            writer.write(ids: members)
-            writer.write(varint: UInt64(messages.count))
-            for message in messages {
-                writer.write(id: message.user)
-                writer.write(id: message.cid)
-            }
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.fields(&key, &peer, &members)
+            try coder.field(&messages, as: .list(max: ImportChange.messagesMax))
         }
     }
 
@@ -49,15 +36,10 @@ package struct ImportTraces: Equatable, Sendable {
 
     package init(conversation: ConversationID) { self.conversation = conversation }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        conversation = try reader.readID()
-        members = try reader.readCount()
-        ownMessages = try reader.readCount()
-        foreignMessages = try reader.readCount()
-    }
+    package static var blank: Self { Self(conversation: .zero) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: conversation)
-        for count in [members, ownMessages, foreignMessages] { writer.write(varint: UInt64(count)) }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&conversation, &members)
+        try coder.fields(&ownMessages, &foreignMessages)
     }
 }

@@ -6,9 +6,9 @@ package import Bytes
 ///      ▲───────────┴──────────┘  pardoned: something shows it after all
 ///
 /// Commands and rows carry it in the same bytes. Layout: docs/formats/commands.md.
-package struct BlobFate: Equatable, Sendable {
+package struct BlobFate: Equatable, PortableRecord {
     /// The stations.
-    package enum State: Equatable, Sendable {
+    package enum State: Equatable, Portable {
         /// It may be sent. The time is the inner time of its shard.
         case kept(sinceMs: Milliseconds)
         /// Nothing showed it. No look-up finds it any more, but a send may be under way.
@@ -17,6 +17,25 @@ package struct BlobFate: Equatable, Sendable {
         case due([Milliseconds])
         /// Its record is gone, and every node removes its bytes.
         case deleted
+
+        package init(from reader: inout ByteReader) throws(DecodeError) {
+            switch try reader.readByte() {
+            case 1: self = try reader.read(Self.kept)
+            case 2: self = .condemned
+            case 3: self = try reader.read(Self.due)
+            case 4: self = .deleted
+            default: throw reader.unknown("fate of a blob")
+            }
+        }
+
+        package func write(to writer: inout ByteWriter) {
+            switch self {
+            case .kept(let sinceMs): writer.write(kind: 1, sinceMs)
+            case .condemned: writer.write(kind: 2)
+            case .due(let times): writer.write(kind: 3, times)
+            case .deleted: writer.write(kind: 4)
+            }
+        }
     }
 
     /// Counts changes, from 1. Only the next step is applied, so a late command does nothing.
@@ -32,36 +51,15 @@ package struct BlobFate: Equatable, Sendable {
     /// Whether new messages and profiles may show the blob.
     package var isKept: Bool { if case .kept = state { true } else { false } }
 
-    /// Takes what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        step = try reader.readCounter()
-        switch try reader.readByte() {
-        case 1: state = .kept(sinceMs: try reader.readVarint())
-        case 2: state = .condemned
-        case 3:
-            var times: [Milliseconds] = []
-            for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-                times.append(try reader.readVarint())
-            }
-            state = .due(times)
-        case 4: state = .deleted
-        default: throw .invalid(offset: reader.offset - 1, what: "fate of a blob")
-        }
-    }
+    package static var blank: Self { Self(step: 0, .deleted) }
 
-    /// Appends its bytes.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(varint: step)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("step", &step, as: .counter)
+        try coder.field(&state)
         switch state {
-        case .kept(let sinceMs):
-            writer.write(UInt8(1))
-            writer.write(varint: sinceMs)
-        case .condemned: writer.write(UInt8(2))
-        case .due(let times):
-            writer.write(UInt8(3))
-            writer.write(varint: UInt64(times.count))
-            for ms in times { writer.write(varint: ms) }
-        case .deleted: writer.write(UInt8(4))
+        case .kept(let ms): coder.show(["state": "kept".asWord, "sinceMs": ms.asTime])
+        case .due(let times): coder.show(["state": "due".asWord, "times": times.map(\.asTime)])
+        case .condemned, .deleted: coder.show(["state": "\(state)".asWord])
         }
     }
 }

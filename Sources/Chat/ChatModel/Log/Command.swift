@@ -1,3 +1,5 @@
+package import Bytes
+
 /// A change to one partition. Commands travel in the replicated log: what they carry is all that
 /// apply may use besides the rows and the leader's stamp.
 package enum Command: Equatable, Sendable {
@@ -144,7 +146,7 @@ package enum Command: Equatable, Sendable {
 }
 
 /// Who sends, and their id of the send.
-package struct Author: Equatable, Hashable, Sendable {
+package struct Author: Equatable, Hashable, PortableRecord {
     /// The sender.
     package var user: UserID
     /// Made once per message; a retry repeats it.
@@ -154,10 +156,16 @@ package struct Author: Equatable, Hashable, Sendable {
         self.user = user
         self.cid = cid
     }
+
+    package static var blank: Self { Self(user: .zero, cid: .zero) }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &cid)
+    }
 }
 
 /// A user to be.
-package struct NewAccount: Equatable, Sendable {
+package struct NewAccount: Equatable, PortableRecord {
     /// The hash of `name`.
     package var user: UserID
     /// 3…32 of `a-z 0-9 _ . -`.
@@ -182,10 +190,19 @@ package struct NewAccount: Equatable, Sendable {
         self.device = device
         self.deviceName = deviceName
     }
+
+    package static var blank: Self {
+        Self(user: .zero, name: "", displayName: "", credential: [], device: .zero, deviceName: "")
+    }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &name, &displayName)
+        try coder.fields(&credential, &device, &deviceName)
+    }
 }
 
 /// What to change in a profile; nil keeps.
-package struct ProfileChange: Equatable, Sendable {
+package struct ProfileChange: Equatable, PortableRecord {
     /// New display name.
     package var displayName: String?
     /// New avatar: a blob id as text, empty clears.
@@ -204,10 +221,17 @@ package struct ProfileChange: Equatable, Sendable {
         self.credential = credential
         self.isLastSeenVisible = isLastSeenVisible
     }
+
+    package static var blank: Self { Self() }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&displayName, &avatar)
+        try coder.fields(&credential, &isLastSeenVisible)
+    }
 }
 
 /// A group to be.
-package struct NewGroup: Equatable, Sendable {
+package struct NewGroup: Equatable, PortableRecord {
     /// The hash of creator and cid.
     package var conversation: ConversationID
     /// Its first owner.
@@ -223,10 +247,19 @@ package struct NewGroup: Equatable, Sendable {
         self.members = members
         self.title = title
     }
+
+    package static var blank: Self {
+        Self(conversation: .zero, creator: .zero, members: [], title: "")
+    }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&conversation, &creator)
+        try coder.fields(&members, &title)
+    }
 }
 
 /// A user's place in a conversation, as its leader tells their list.
-package struct FeedTouch: Equatable, Sendable {
+package struct FeedTouch: Equatable, PortableRecord {
     /// Which conversation.
     package var conversation: ConversationID
     /// The conversation's change counter (entries and marks) at the source.
@@ -251,16 +284,23 @@ package struct FeedTouch: Equatable, Sendable {
         self.leftSeq = leftSeq
         self.isLarge = isLarge
     }
+
+    package static var blank: Self { Self(conversation: .zero, change: 0, head: 0, m: 0) }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&conversation, &change, &head)
+        try coder.fields(&m, &leftSeq, &isLarge)
+    }
 }
 
 /// The kinds of cross-partition work.
-package enum WorkKind: UInt8, Sendable {
+package enum WorkKind: UInt8, PortableCase {
     /// Users' lists must hear of the conversation.
     case feeds = 1
 }
 
 /// What is kept about an upload.
-package struct BlobRecord: Equatable, Sendable {
+package struct BlobRecord: Equatable, PortableRecord {
     /// The random id outside.
     package var blob: BlobID
     /// SHA-256 of the content, kept inside.
@@ -288,10 +328,27 @@ package struct BlobRecord: Equatable, Sendable {
         self.width = width
         self.height = height
     }
+
+    package static var blank: Self {
+        Self(blob: .zero, contentHash: [], uploader: .zero, type: "", size: 0)
+    }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&blob, &contentHash)
+        try coder.field("uploader", &uploader)
+        try coder.field("type", &type, shown: \.asText)
+        try coder.field("size", &size)
+        var known = UInt8(width == nil ? 0 : 1) | UInt8(height == nil ? 0 : 2)
+        try coder.field(&known)
+        try coder.require(known < 4, "pixel bits")
+        if known & 1 != 0 { try coder.field("width", &width, as: .unflagged()) }
+        if known & 2 != 0 { try coder.field("height", &height, as: .unflagged()) }
+        coder.show(["contentHash": contentHash.asHex])
+    }
 }
 
 /// What became of a command.
-package enum CommandResult: Equatable, Sendable {
+package enum CommandResult: Equatable, Portable {
     /// Applied; nothing to say.
     case done
     /// An entry stands, or stood already.
@@ -300,10 +357,29 @@ package enum CommandResult: Equatable, Sendable {
     case conversation(ConversationID, isNew: Bool)
     /// Refused; nothing changed.
     case refused(ServiceError)
+
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        switch try reader.readByte() {
+        case 1: self = .done
+        case 2: self = try reader.read(Self.sent)
+        case 3: self = try reader.read(Self.conversation)
+        case 4: self = try reader.read(Self.refused)
+        default: throw reader.unknown("result")
+        }
+    }
+
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .done: writer.write(kind: 1)
+        case .sent(let sent): writer.write(kind: 2, sent)
+        case .conversation(let conversation, let isNew): writer.write(kind: 3, conversation, isNew)
+        case .refused(let error): writer.write(kind: 4, error)
+        }
+    }
 }
 
 /// The answer to a send, edit or erase.
-package struct Sent: Equatable, Sendable {
+package struct Sent: Equatable, PortableRecord {
     /// Where.
     package var conversation: ConversationID
     /// The entry's position.
@@ -327,5 +403,16 @@ package struct Sent: Equatable, Sendable {
         self.atMs = atMs
         self.cid = cid
         self.isDuplicate = isDuplicate
+    }
+
+    package static var blank: Self {
+        Self(conversation: .zero, seq: 0, m: 0, atMs: 0, cid: .zero, isDuplicate: false)
+    }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&conversation)
+        try coder.field(&seq, as: .counter)
+        try coder.field(&m, as: .counter)
+        try coder.fields(&atMs, &cid, &isDuplicate)
     }
 }

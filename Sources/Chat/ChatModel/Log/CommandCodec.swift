@@ -1,4 +1,4 @@
-package import Bytes
+import Bytes
 
 /// Bytes of a ``Command`` in the replicated log, and of a ``CommandBatch``.
 ///
@@ -19,7 +19,7 @@ package enum CommandCodec {
         writer.write(kind(of: command))
         writer.write(version)
         switch command {
-        case .createAccount(let account): write(account, to: &writer)
+        case .createAccount(let account): account.write(to: &writer)
         case .openDevice(let user, let device, let name):
             writer.write(id: user)
             writer.write(id: device)
@@ -29,7 +29,7 @@ package enum CommandCodec {
             writer.write(id: device)
         case .updateProfile(let user, let change):
             writer.write(id: user)
-            write(change, to: &writer)
+            change.write(to: &writer)
         case .createDirect(let conversation, let by, let peer):
             writer.write(id: conversation)
             writer.write(id: by)
@@ -39,7 +39,7 @@ package enum CommandCodec {
             writer.write(id: group.creator)
             writer.write(ids: group.members)
             writer.write(text: group.title)
-        case .registerBlob(let blob): write(blob, to: &writer)
+        case .registerBlob(let blob): blob.write(to: &writer)
         case .retireBlob(let blob): writer.write(id: blob)
         case .setFate(let blob, let fate):
             writer.write(id: blob)
@@ -70,7 +70,7 @@ package enum CommandCodec {
             writer.write(varint: atMs)
         case .touchFeed(let user, let touch):
             writer.write(id: user)
-            write(touch, to: &writer)
+            touch.write(to: &writer)
         case .message, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
             .retention, .imported, .markPart:
             writeInConversation(command, to: &writer)
@@ -195,14 +195,14 @@ package enum CommandCodec {
             throw .invalid(offset: 1, what: "command version")
         }
         switch kind {
-        case 1: return .createAccount(try readAccount(&reader))
+        case 1: return .createAccount(try reader.read())
         case 2:
             return .openDevice(
                 user: try reader.readID(), device: try reader.readID(), name: try reader.readText())
         case 3: return .revokeDevice(user: try reader.readID(), device: try reader.readID())
         case 4:
             return .updateProfile(
-                user: try reader.readID(), change: try readProfileChange(&reader))
+                user: try reader.readID(), change: try reader.read())
         case 5:
             return .createDirect(
                 conversation: try reader.readID(), by: try reader.readID(),
@@ -213,8 +213,8 @@ package enum CommandCodec {
                     conversation: try reader.readID(), creator: try reader.readID(),
                     members: try reader.readIDs(), title: try reader.readText()))
         case 13:
-            return .touchFeed(user: try reader.readID(), touch: try readTouch(&reader))
-        case 15: return .registerBlob(try readBlob(&reader))
+            return .touchFeed(user: try reader.readID(), touch: try reader.read())
+        case 15: return .registerBlob(try reader.read())
         case 16: return .setLastSeen(user: try reader.readID(), atMs: try reader.readVarint())
         case 17: return .setMap(try ClusterMap(from: &reader))
         case 18: return .setKey(try ClusterKey(from: &reader))
@@ -227,7 +227,7 @@ package enum CommandCodec {
         case 25: return .held(untilMs: try reader.readVarint(), try read(&reader, inside: kind))
         case 26: return .push(try PushCommand(from: &reader))
         case 30: return .encryption(try EncryptionCommand(from: &reader))
-        case 31: return .setLastSeenBatch(try [LastSeenRow](reading: &reader))
+        case 31: return .setLastSeenBatch(try reader.read())
         case 32: return .program(try ProgramCommand(from: &reader))
         case 33: return .withBots(try reader.readIDs(), try read(&reader, inside: kind))
         case 34: return .split(try reader.readCase(), try Split(from: &reader))
@@ -290,78 +290,6 @@ package enum CommandCodec {
                 by: Author(user: try reader.readID(), cid: try reader.readID()),
                 try MessageChange(kind: kind, from: &reader))
         }
-    }
-}
-
-extension CommandCodec {
-    static func write(_ account: NewAccount, to writer: inout ByteWriter) {
-        writer.write(id: account.user)
-        writer.write(text: account.name)
-        writer.write(text: account.displayName)
-        writer.write(prefixed: account.credential)
-        writer.write(id: account.device)
-        writer.write(text: account.deviceName)
-    }
-
-    static func readAccount(_ reader: inout ByteReader) throws(DecodeError) -> NewAccount {
-        NewAccount(
-            user: try reader.readID(), name: try reader.readText(),
-            displayName: try reader.readText(), credential: try reader.readPrefixedBytes(),
-            device: try reader.readID(), deviceName: try reader.readText())
-    }
-
-    private static func write(_ change: ProfileChange, to writer: inout ByteWriter) {
-        writer.write(optionalText: change.displayName)
-        writer.write(optionalText: change.avatar)
-        writer.write(flag: change.credential != nil)
-        if let credential = change.credential { writer.write(prefixed: credential) }
-        writer.write(optionalFlag: change.isLastSeenVisible)
-    }
-
-    private static func readProfileChange(
-        _ reader: inout ByteReader
-    ) throws(DecodeError) -> ProfileChange {
-        ProfileChange(
-            displayName: try reader.readOptionalText(), avatar: try reader.readOptionalText(),
-            credential: try reader.readFlag() ? try reader.readPrefixedBytes() : nil,
-            isLastSeenVisible: try reader.readOptionalFlag())
-    }
-
-    private static func write(_ touch: FeedTouch, to writer: inout ByteWriter) {
-        writer.write(id: touch.conversation)
-        writer.write(varint: touch.change)
-        writer.write(varint: touch.head)
-        writer.write(varint: touch.m)
-        writer.write(optionalVarint: touch.leftSeq)
-        writer.write(flag: touch.isLarge)
-    }
-
-    private static func readTouch(_ reader: inout ByteReader) throws(DecodeError) -> FeedTouch {
-        FeedTouch(
-            conversation: try reader.readID(), change: try reader.readVarint(),
-            head: try reader.readVarint(), m: try reader.readVarint(),
-            leftSeq: try reader.readOptionalVarint(), isLarge: try reader.readFlag())
-    }
-
-    /// Appends a blob record; also the value of its row.
-    package static func write(_ blob: BlobRecord, to writer: inout ByteWriter) {
-        writer.write(id: blob.blob)
-        writer.write(prefixed: blob.contentHash)
-        writer.write(id: blob.uploader)
-        writer.write(text: blob.type)
-        writer.write(varint: blob.size)
-        Look(width: blob.width, height: blob.height).write(to: &writer)
-    }
-
-    /// Takes what ``write(_:to:)`` appended for a blob.
-    package static func readBlob(_ reader: inout ByteReader) throws(DecodeError) -> BlobRecord {
-        var record = BlobRecord(
-            blob: try reader.readID(), contentHash: try reader.readPrefixedBytes(),
-            uploader: try reader.readID(), type: try reader.readText(),
-            size: try reader.readVarint())
-        let look = try Look(from: &reader, isOfRecord: true)
-        (record.width, record.height) = (look.width, look.height)
-        return record
     }
 }
 

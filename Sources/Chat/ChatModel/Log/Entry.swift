@@ -1,3 +1,5 @@
+package import Bytes
+
 /// One entry of a conversation's log: everything durable that happens in it.
 ///
 /// Search, push, caches, the hub and every session get a new entry. So it is a single reference to
@@ -190,7 +192,7 @@ package struct Message: Equatable, Sendable {
 }
 
 /// An emoji on a message, and how many people put it there.
-package struct Reaction: Equatable, Sendable {
+package struct Reaction: Equatable, PortableRecord {
     /// One emoji.
     package var emoji: String
     /// At least 1.
@@ -206,10 +208,17 @@ package struct Reaction: Equatable, Sendable {
 
     /// Most bytes of an emoji: families of four with skin tones have 41.
     package static let bytesMax = 64
+
+    package static var blank: Self { Self(emoji: "", count: 0) }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("emoji", &emoji, shown: \.asText)
+        try coder.field("count", &count)
+    }
 }
 
 /// How a membership changed.
-package enum MembershipChange: UInt8, Sendable {
+package enum MembershipChange: UInt8, PortableCase {
     case joined = 1
     case left = 2
     case removed = 3
@@ -217,7 +226,7 @@ package enum MembershipChange: UInt8, Sendable {
 }
 
 /// What a member may do.
-package enum Role: UInt8, Sendable, Comparable {
+package enum Role: UInt8, Comparable, PortableCase {
     case member = 1
     case admin = 2
     case owner = 3
@@ -227,7 +236,7 @@ package enum Role: UInt8, Sendable, Comparable {
 }
 
 /// What kind of conversation it is.
-package enum ConversationKind: UInt8, Sendable {
+package enum ConversationKind: UInt8, PortableCase {
     case direct = 1
     case group = 2
 }

@@ -1,7 +1,7 @@
 package import Bytes
 
 /// A group's picture and description. As a change, nil keeps and empty clears.
-package struct GroupProfile: Equatable, Sendable {
+package struct GroupProfile: Equatable, PortableRecord {
     /// Most bytes of a description.
     package static let descriptionBytesMax = 2_048
 
@@ -18,14 +18,10 @@ package struct GroupProfile: Equatable, Sendable {
     /// The blob that ``avatar`` names.
     package var picture: BlobID? { avatar.flatMap { BlobID($0) } }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(avatar: try reader.readOptionalText(), description: try reader.readOptionalText())
-    }
+    package static var blank: Self { Self() }
 
-    /// Appends its bytes, in commands, entries and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(optionalText: avatar)
-        writer.write(optionalText: description)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("avatar", &avatar, shown: \.?.asBlob)
+        try coder.field("description", &description, shown: \.?.asText)
     }
 }

@@ -1,7 +1,7 @@
-import Bytes
+package import Bytes
 
 /// A last seen time on its way to the store.
-package struct LastSeenRow: Equatable, Sendable {
+package struct LastSeenRow: Equatable, PortableRecord {
     /// Whose.
     package var user: UserID
     /// The last activity.
@@ -11,22 +11,10 @@ package struct LastSeenRow: Equatable, Sendable {
         self.user = user
         self.atMs = atMs
     }
-}
 
-/// The bytes of a batch in a command. Layout: docs/formats/commands.md.
-extension [LastSeenRow] {
-    init(reading reader: inout ByteReader) throws(DecodeError) {
-        self = []
-        for _ in 0..<(try reader.readCount(max: reader.remaining / 17)) {
-            append(LastSeenRow(user: try reader.readID(), atMs: try reader.readVarint()))
-        }
-    }
+    package static var blank: Self { Self(user: .zero, atMs: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: UInt64(count))
-        for row in self {
-            writer.write(id: row.user)
-            writer.write(varint: row.atMs)
-        }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &atMs)
     }
 }

@@ -52,14 +52,14 @@ package struct Look: Equatable, Sendable {
         self.preview = preview
     }
 
-    /// Takes what ``write(to:)`` appended. The record of a blob has nothing but pixels.
-    init(from reader: inout ByteReader, isOfRecord: Bool = false) throws(DecodeError) {
+    /// Takes what ``write(to:)`` appended.
+    init(from reader: inout ByteReader) throws(DecodeError) {
         let bits = try reader.readByte()
-        guard bits < (isOfRecord ? 4 : 16) else {
+        guard bits < 16 else {
             throw .invalid(offset: reader.offset - 1, what: "pixel bits")
         }
-        if bits & 1 != 0 { width = try Self.readPixels(&reader) }
-        if bits & 2 != 0 { height = try Self.readPixels(&reader) }
+        if bits & 1 != 0 { width = try reader.readVarint32() }
+        if bits & 2 != 0 { height = try reader.readVarint32() }
         if bits & 4 != 0 { thumbnail = try reader.readID() }
         if bits & 8 != 0 { preview = try reader.readPrefixedBytes() }
     }
@@ -72,13 +72,5 @@ package struct Look: Equatable, Sendable {
         if let height { writer.write(varint: UInt64(height)) }
         if let thumbnail { writer.write(id: thumbnail) }
         if let preview { writer.write(prefixed: preview) }
-    }
-
-    private static func readPixels(_ reader: inout ByteReader) throws(DecodeError) -> UInt32 {
-        let start = reader.offset
-        guard let count = UInt32(exactly: try reader.readVarint()) else {
-            throw .invalid(offset: start, what: "pixels")
-        }
-        return count
     }
 }

@@ -2,7 +2,7 @@ package import Bytes
 
 /// How far a shard has been searched for unread mentions from before their index. Conversations are
 /// searched in the order of their ids.
-package enum MentionCursor: Equatable, Sendable {
+package enum MentionCursor: Equatable, Portable {
     case start
     /// The entries of this conversation above a seq come next.
     case within(ConversationID, after: EntrySequence)
@@ -18,29 +18,22 @@ package enum MentionCursor: Equatable, Sendable {
         }
     }
 
-    /// Reads what ``write(to:)`` appended.
     package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
         case 0: self = .start
-        case 1: self = .within(try reader.readID(), after: try reader.readVarint())
-        case 2: self = .behind(try reader.readID())
+        case 1: self = try reader.read(Self.within)
+        case 2: self = try reader.read(Self.behind)
         case 3: self = .end
-        default: throw .invalid(offset: reader.offset - 1, what: "mention cursor")
+        default: throw reader.unknown("mention cursor")
         }
     }
 
-    /// Appends its bytes, in commands and rows alike.
     package func write(to writer: inout ByteWriter) {
         switch self {
-        case .start: writer.write(UInt8(0))
-        case .within(let conversation, let seq):
-            writer.write(UInt8(1))
-            writer.write(id: conversation)
-            writer.write(varint: seq)
-        case .behind(let conversation):
-            writer.write(UInt8(2))
-            writer.write(id: conversation)
-        case .end: writer.write(UInt8(3))
+        case .start: writer.write(kind: 0)
+        case .within(let conversation, let seq): writer.write(kind: 1, conversation, seq)
+        case .behind(let conversation): writer.write(kind: 2, conversation)
+        case .end: writer.write(kind: 3)
         }
     }
 }

@@ -101,7 +101,7 @@ extension MessageChange {
 
 /// What members put on a message without changing what it says. Commands and entries carry it in
 /// the same bytes.
-package enum Annotation: Equatable, Sendable {
+package enum Annotation: Equatable, Portable {
     case reaction(String, isRemoved: Bool)
     /// For all members, whoever set it.
     case pin(isRemoved: Bool)
@@ -112,23 +112,19 @@ package enum Annotation: Equatable, Sendable {
         }
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        let start = reader.offset
+    package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
-        case 1: self = .reaction(try reader.readText(), isRemoved: try reader.readFlag())
-        case 2: self = .pin(isRemoved: try reader.readFlag())
-        default: throw .invalid(offset: start, what: "annotation kind")
+        case 1: self = try reader.read(Self.reaction)
+        case 2: self = try reader.read(Self.pin)
+        default: throw reader.unknown("annotation kind")
         }
     }
 
-    func write(to writer: inout ByteWriter) {
+    package func write(to writer: inout ByteWriter) {
         switch self {
-        case .reaction(let emoji, _):
-            writer.write(UInt8(1))
-            writer.write(text: emoji)
-        case .pin: writer.write(UInt8(2))
+        case .reaction(let emoji, let isRemoved): writer.write(kind: 1, emoji, isRemoved)
+        case .pin(let isRemoved): writer.write(kind: 2, isRemoved)
         }
-        writer.write(flag: isRemoved)
     }
 }
 

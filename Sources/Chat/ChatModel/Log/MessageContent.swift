@@ -241,3 +241,5 @@ extension MessageContent: CustomReflectable {
             ], displayStyle: .struct)
     }
 }
+
+extension MessageContent: Portable {}

@@ -1,7 +1,7 @@
 package import Bytes
 
 /// Whom a person allows something.
-package enum Circle: UInt8, Sendable, CaseIterable {
+package enum Circle: UInt8, CaseIterable, PortableCase {
     case everyone = 1
     case friends = 2
     case nobody = 3
@@ -18,9 +18,9 @@ package enum SubjectKind {}
 package typealias SubjectID = Identifier<SubjectKind>
 
 /// What an account is and may do. Most accounts have the defaults, and no row.
-package struct Account: Equatable, Sendable {
+package struct Account: Equatable, PortableRecord {
     /// Whether it can be used.
-    package enum Status: UInt8, Sendable {
+    package enum Status: UInt8, PortableCase {
         case active = 1
         case disabled = 2
         case deleted = 3
@@ -29,7 +29,7 @@ package struct Account: Equatable, Sendable {
     }
 
     /// How its owner proves who they are.
-    package enum Kind: Equatable, Sendable {
+    package enum Kind: Equatable, Portable, FieldRecord {
         case password
         /// By the one token that they got. They see one conversation.
         case guest(ConversationID, untilMs: Milliseconds)
@@ -38,6 +38,39 @@ package struct Account: Equatable, Sendable {
         case bot
         /// By the secret in its URL.
         case webhook(WebhookOrigin)
+
+        package init(from reader: inout ByteReader) throws(DecodeError) {
+            switch try reader.readByte() {
+            case 1: self = .password
+            case 2: self = try reader.read(Self.guest)
+            case 3: self = try reader.read(Self.provider)
+            case 4: self = .bot
+            case 5: self = try reader.read(Self.webhook)
+            default: throw reader.unknown("account kind")
+            }
+        }
+
+        package func write(to writer: inout ByteWriter) {
+            switch self {
+            case .password: writer.write(kind: 1)
+            case .guest(let group, let untilMs): writer.write(kind: 2, group, untilMs)
+            case .provider(let subject): writer.write(kind: 3, subject)
+            case .bot: writer.write(kind: 4)
+            case .webhook(let origin): writer.write(kind: 5, origin)
+            }
+        }
+
+        package var fields: RowFields {
+            switch self {
+            case .password: ["kind": "password".asWord]
+            case .guest(let group, let ms):
+                ["kind": "guest".asWord, "conversation": group, "untilMs": ms.asTime]
+            case .provider(let subject): ["kind": "provider".asWord, "subject": subject]
+            case .bot: ["kind": "bot".asWord]
+            case .webhook(let origin):
+                (["kind": "webhook".asWord] as RowFields).adding(origin.fields)
+            }
+        }
     }
 
     /// Whether it is kept to the conversations that others put it in. The numbers are its flags.
@@ -104,62 +137,35 @@ extension Account {
         }
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        status = try reader.readCase()
-        switch try reader.readByte() {
-        case 1: kind = .password
-        case 2: kind = .guest(try reader.readID(), untilMs: try reader.readVarint())
-        case 3: kind = .provider(try reader.readID())
-        case 4: kind = .bot
-        case 5: kind = .webhook(try WebhookOrigin(from: &reader))
-        default: throw .invalid(offset: reader.offset - 1, what: "account kind")
-        }
-        let flags = try reader.readByte()
-        guard let restriction = Restriction(rawValue: flags & ~(3 | 32 | 64)) else {
-            throw .invalid(offset: reader.offset - 1, what: "account flags")
-        }
-        self.restriction = restriction
+    package static var blank: Self { Self() }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        coder.show(kind.fields)
+        try coder.field("status", &status)
+        try coder.field(&kind)
+        var flags =
+            restriction.rawValue | UInt8(isOperator ? 1 : 0) | UInt8(wasOfferedEncryption ? 2 : 0)
+        flags |= UInt8(wasOperator ? 32 : 0) | UInt8(sparesPrograms ? 64 : 0)
+        try coder.field(&flags)
         (isOperator, wasOfferedEncryption) = (flags & 1 != 0, flags & 2 != 0)
         (wasOperator, sparesPrograms) = (flags & 32 != 0, flags & 64 != 0)
-        writers = try reader.readCase()
-        adders = try reader.readCase()
-        for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-            admissions.append(try Admission(from: &reader))
-        }
-        choreDueMs = try reader.readOptionalVarint()
-    }
-
-    /// Appends its bytes, in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(status.rawValue)
-        switch kind {
-        case .password: writer.write(UInt8(1))
-        case .guest(let conversation, let untilMs):
-            writer.write(UInt8(2))
-            writer.write(id: conversation)
-            writer.write(varint: untilMs)
-        case .provider(let subject):
-            writer.write(UInt8(3))
-            writer.write(id: subject)
-        case .bot: writer.write(UInt8(4))
-        case .webhook(let origin):
-            writer.write(UInt8(5))
-            origin.write(to: &writer)
-        }
-        let flags = UInt8(isOperator ? 1 : 0) | UInt8(wasOfferedEncryption ? 2 : 0)
-        let dismissed = UInt8(wasOperator ? 32 : 0) | UInt8(sparesPrograms ? 64 : 0)
-        writer.write(flags | restriction.rawValue | dismissed)
-        writer.write(writers.rawValue)
-        writer.write(adders.rawValue)
-        writer.write(varint: UInt64(admissions.count))
-        for admission in admissions { admission.write(to: &writer) }
-        writer.write(optionalVarint: choreDueMs)
+        restriction = Restriction(rawValue: flags & 12) ?? .undecided
+        try coder.require(restriction.rawValue == flags & ~(3 | 32 | 64), "account flags")
+        coder.show(["isOperator": isOperator])
+        try coder.field("writers", &writers)
+        try coder.field("adders", &adders)
+        try coder.field("admissions", &admissions)
+        try coder.field("choreDueMs", &choreDueMs, shown: \.?.asTime)
+        coder.show([
+            "encryption": wasOfferedEncryption ? "offered".asWord : nil,
+            "restriction": restriction == .undecided ? nil : "\(restriction)".asWord,
+            "wasOperator": wasOperator ? true : nil, "sparesPrograms": sparesPrograms ? true : nil,
+        ])
     }
 }
 
 /// What lets the server ask the provider whether an account is still open.
-package struct Grant: Equatable, Sendable {
+package struct Grant: Equatable, PortableRecord {
     /// The refresh token; empty if the provider gave none.
     package var token: String
     /// When to ask next.
@@ -170,14 +176,10 @@ package struct Grant: Equatable, Sendable {
         self.dueMs = dueMs
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(token: try reader.readText(), dueMs: try reader.readVarint())
-    }
+    package static var blank: Self { Self(token: "", dueMs: 0) }
 
-    /// Appends its bytes, in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(text: token)
-        writer.write(varint: dueMs)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("token", &token, shown: \.asSecret)
+        try coder.field("dueMs", &dueMs, shown: \.asTime)
     }
 }

@@ -1,7 +1,7 @@
-import Bytes
+package import Bytes
 
 /// A change to an account that exists.
-package enum AccountChange: Equatable, Sendable {
+package enum AccountChange: Equatable, Portable {
     /// Signs all devices out but the one that asked, if any.
     case setPassword(credential: [UInt8], keeping: DeviceID?)
     case signOut
@@ -29,77 +29,46 @@ package enum AccountChange: Equatable, Sendable {
     /// Imposes or lifts the ``Account/restriction``.
     case setRestricted(Bool)
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
-        case 1:
-            self = .setPassword(
-                credential: try reader.readPrefixedBytes(), keeping: try reader.readOptionalID())
+        case 1: self = try reader.read(Self.setPassword)
         case 2: self = .signOut
-        case 3: self = .setDisabled(try reader.readFlag())
-        case 4: self = .setOperator(try reader.readFlag())
-        case 5: self = .setWriters(try reader.readCase())
-        case 6: self = .setAdders(try reader.readCase())
-        case 7: self = .delete(erasesMessages: try reader.readFlag())
+        case 3: self = try reader.read(Self.setDisabled)
+        case 4: self = try reader.read(Self.setOperator)
+        case 5: self = try reader.read(Self.setWriters)
+        case 6: self = try reader.read(Self.setAdders)
+        case 7: self = try reader.read(Self.delete)
         case 8: self = .endGuest
         case 9: self = .list
-        case 10: self = .finishChores(dueMs: try reader.readVarint())
-        case 11:
-            self = .signIn(
-                try reader.readID(), name: try reader.readText(), try Grant(from: &reader))
-        case 12:
-            let grant = try reader.readFlag() ? try Grant(from: &reader) : nil
-            self = .renewGrant(grant, dueMs: try reader.readVarint())
-        case 13: self = .takeOver(credential: try reader.readPrefixedBytes())
-        case 14: self = .setEncryptionOffered(try reader.readFlag())
-        case 15: self = .sparingPrograms(try reader.readCase())
-        case 16: self = .setRestricted(try reader.readFlag())
-        default: throw .invalid(offset: reader.offset - 1, what: "account change")
+        case 10: self = try reader.read(Self.finishChores)
+        case 11: self = try reader.read(Self.signIn)
+        case 12: self = try reader.read(Self.renewGrant)
+        case 13: self = try reader.read(Self.takeOver)
+        case 14: self = try reader.read(Self.setEncryptionOffered)
+        case 15: self = try reader.read(Self.sparingPrograms)
+        case 16: self = try reader.read(Self.setRestricted)
+        default: throw reader.unknown("account change")
         }
     }
 
-    private var kind: UInt8 {
+    package func write(to writer: inout ByteWriter) {
         switch self {
-        case .setPassword: 1
-        case .signOut: 2
-        case .setDisabled: 3
-        case .setOperator: 4
-        case .setWriters: 5
-        case .setAdders: 6
-        case .delete: 7
-        case .endGuest: 8
-        case .list: 9
-        case .finishChores: 10
-        case .signIn: 11
-        case .renewGrant: 12
-        case .takeOver: 13
-        case .setEncryptionOffered: 14
-        case .sparingPrograms: 15
-        case .setRestricted: 16
-        }
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(kind)
-        switch self {
-        case .signOut, .endGuest, .list: break
-        case .setPassword(let credential, let device):
-            writer.write(prefixed: credential)
-            writer.write(optionalID: device)
-        case .setDisabled(let flag), .setOperator(let flag), .delete(let flag),
-            .setEncryptionOffered(let flag), .setRestricted(let flag):
-            writer.write(flag: flag)
-        case .setWriters(let circle), .setAdders(let circle): writer.write(circle.rawValue)
-        case .sparingPrograms(let dismissal): writer.write(dismissal.rawValue)
-        case .takeOver(let credential): writer.write(prefixed: credential)
-        case .finishChores(let dueMs): writer.write(varint: dueMs)
-        case .signIn(let device, let name, let grant):
-            writer.write(id: device)
-            writer.write(text: name)
-            grant.write(to: &writer)
-        case .renewGrant(let grant, let dueMs):
-            writer.write(flag: grant != nil)
-            grant?.write(to: &writer)
-            writer.write(varint: dueMs)
+        case .setPassword(let credential, let device): writer.write(kind: 1, credential, device)
+        case .signOut: writer.write(kind: 2)
+        case .setDisabled(let isOn): writer.write(kind: 3, isOn)
+        case .setOperator(let isOn): writer.write(kind: 4, isOn)
+        case .setWriters(let circle): writer.write(kind: 5, circle)
+        case .setAdders(let circle): writer.write(kind: 6, circle)
+        case .delete(let erasesMessages): writer.write(kind: 7, erasesMessages)
+        case .endGuest: writer.write(kind: 8)
+        case .list: writer.write(kind: 9)
+        case .finishChores(let dueMs): writer.write(kind: 10, dueMs)
+        case .signIn(let device, let name, let grant): writer.write(kind: 11, device, name, grant)
+        case .renewGrant(let grant, let dueMs): writer.write(kind: 12, grant, dueMs)
+        case .takeOver(let credential): writer.write(kind: 13, credential)
+        case .setEncryptionOffered(let isOn): writer.write(kind: 14, isOn)
+        case .sparingPrograms(let dismissal): writer.write(kind: 15, dismissal)
+        case .setRestricted(let isOn): writer.write(kind: 16, isOn)
         }
     }
 }

@@ -1,7 +1,7 @@
-import Bytes
+package import Bytes
 
 /// A way into a group that a user takes by themselves.
-package struct Admission: Equatable, Sendable {
+package struct Admission: Equatable, PortableRecord {
     /// What lets them in.
     package enum Ground: Equatable, Sendable {
         case openGroup
@@ -19,14 +19,14 @@ package struct Admission: Equatable, Sendable {
         self.ground = ground
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        conversation = try reader.readID()
-        ground = try reader.readFlag() ? .invitation(by: try reader.readOptionalID()) : .openGroup
-    }
+    package static var blank: Self { Self(.zero, .openGroup) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: conversation)
-        writer.write(flag: ground != .openGroup)
-        if case .invitation(let maker) = ground { writer.write(optionalID: maker) }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("conversation", &conversation)
+        var maker: UserID?? =
+            if case .invitation(let maker) = ground { .some(maker) } else { .none }
+        try coder.field("ground", &maker) { ($0 == nil ? "openGroup" : "invitation").asWord }
+        coder.show(["maker": maker ?? nil])
+        ground = maker.map(Ground.invitation) ?? .openGroup
     }
 }

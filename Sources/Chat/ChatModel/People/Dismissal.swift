@@ -1,6 +1,8 @@
+import Bytes
+
 /// A change that takes an account's rights away. The secrets that the account knows end with them:
 /// bots' tokens, webhooks' URLs and other people's invitations.
-package enum Dismissal: UInt8, Sendable {
+package enum Dismissal: UInt8, PortableCase {
     case demote = 1
     case disable = 2
     case delete = 3

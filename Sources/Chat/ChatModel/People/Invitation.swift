@@ -4,7 +4,7 @@ package import Bytes
 package typealias InvitationID = Identifier<Invitation>
 
 /// A link that lets people into the server or into one group.
-package struct Invitation: Equatable, Sendable {
+package struct Invitation: Equatable, PortableRecord {
     /// What its maker chooses.
     package struct Terms: Equatable, Sendable {
         /// The group, if it leads to one.
@@ -56,39 +56,25 @@ extension Invitation {
         terms.conversation.map { Admission($0, .invitation(by: maker)) }
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        id = try reader.readID()
-        maker = try reader.readOptionalID()
-        key = try reader.readVarint()
-        terms = Terms()
-        terms.conversation = try reader.readOptionalID()
-        terms.uses = try reader.readVarint()
-        terms.expiresMs = try reader.readVarint()
-        terms.guestUntilMs = try reader.readOptionalVarint()
-        switch try reader.readByte() {
-        case 0: break
-        case 1: terms.isFirstAccount = true
-        case 2: terms.account = try reader.readID(UserID.self)
-        default: throw .invalid(offset: reader.offset - 1, what: "invitation kind")
-        }
-        used = try reader.readVarint()
-        while reader.remaining > 0 { seenBy.append(try reader.readID()) }
-    }
+    package static var blank: Self { Self(id: .zero, maker: nil, key: 0, terms: Terms()) }
 
-    /// Appends its bytes, which come last in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(id: id)
-        writer.write(optionalID: maker)
-        writer.write(varint: key)
-        writer.write(optionalID: terms.conversation)
-        writer.write(varint: terms.uses)
-        writer.write(varint: terms.expiresMs)
-        writer.write(optionalVarint: terms.guestUntilMs)
-        writer.write(UInt8(terms.account != nil ? 2 : terms.isFirstAccount ? 1 : 0))
-        if let account = terms.account { writer.write(id: account) }
-        writer.write(varint: used)
-        for user in seenBy { writer.write(id: user) }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&id)
+        try coder.field("maker", &maker)
+        try coder.field("keyNumber", &key)
+        try coder.field("conversation", &terms.conversation)
+        try coder.field("uses", &terms.uses)
+        coder.show(["used": used])
+        try coder.field("expiresMs", &terms.expiresMs, shown: \.asTime)
+        try coder.field("guestUntilMs", &terms.guestUntilMs, shown: \.?.asTime)
+        var kind: UInt8 = terms.account != nil ? 2 : terms.isFirstAccount ? 1 : 0
+        try coder.field(&kind)
+        coder.show(["isFirstAccount": terms.isFirstAccount])
+        try coder.require(kind <= 2, "invitation kind")
+        terms.isFirstAccount = kind == 1
+        if kind == 2 { try coder.field("account", &terms.account, as: .unflagged()) }
+        try coder.field(&used)
+        try coder.field("seenBy", &seenBy, as: .rest()) { $0.isEmpty ? nil : $0.asField }
     }
 }
 

@@ -4,7 +4,7 @@ package import Bytes
 /// counts also while the node is down.
 ///
 /// Layout: docs/formats/commands.md.
-package struct NodeSettings: Equatable, Sendable {
+package struct NodeSettings: Equatable, Portable {
     package var node: UInt16
     package var rules: PeopleRules
     /// The settings in which nodes should agree, by key, as options would give them.
@@ -25,10 +25,7 @@ package struct NodeSettings: Equatable, Sendable {
             guard last.map({ $0 < key }) ?? true else {
                 throw .invalid(offset: start, what: "order of settings")
             }
-            (last, values[key]) = (key, [])
-            for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-                values[key]?.append(try reader.readText())
-            }
+            (last, values[key]) = (key, try [String](from: &reader))
         }
     }
 
@@ -39,8 +36,7 @@ package struct NodeSettings: Equatable, Sendable {
         writer.write(varint: UInt64(values.count))
         for (key, texts) in values.sorted(by: { $0.key < $1.key }) {
             writer.write(text: key)
-            writer.write(varint: UInt64(texts.count))
-            for text in texts { writer.write(text: text) }
+            texts.write(to: &writer)
         }
     }
 }

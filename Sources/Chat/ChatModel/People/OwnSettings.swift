@@ -1,7 +1,7 @@
 package import Bytes
 
 /// What a user has set for themselves in a conversation. As a change, nil keeps.
-package struct OwnSettings: Equatable, Sendable {
+package struct OwnSettings: Equatable, PortableRecord {
     /// Their devices stay quiet until then.
     package var mutedUntilMs: Milliseconds?
     /// At the top of their list.
@@ -55,44 +55,30 @@ package struct OwnSettings: Equatable, Sendable {
         return after
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        mutedUntilMs = try reader.readOptionalVarint()
-        isPinned = try reader.readOptionalFlag()
-        isArchived = try reader.readOptionalFlag()
-        isMarkedUnread = try reader.readOptionalFlag()
-        draft = try reader.readOptionalText()
-        revision = try reader.readVarint()
-        if reader.remaining == 0 { return }
-        let atMs = try reader.readVarint()
-        draftAtMs = atMs > 0 ? atMs : nil
-        if reader.remaining == 0, atMs > 0 { return }
-        section = try reader.readOptionalText()
-        saved = try reader.readVarints()
-        unsaved = try reader.readVarints()
-        let isLong = reader.remaining > 0
-        if isLong {
-            (unreadFrom, marksRevision) = (try reader.readOptionalVarint(), try reader.readVarint())
-        }
-        guard isLong ? hasMarks : isSorting else {
-            throw .invalid(offset: reader.offset - 1, what: "end of own settings")
-        }
-    }
+    package static var blank: Self { Self() }
 
-    /// Appends their bytes, which end a command or a row.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(optionalVarint: mutedUntilMs)
-        for flag in [isPinned, isArchived, isMarkedUnread] { writer.write(optionalFlag: flag) }
-        writer.write(optionalText: draft)
-        writer.write(varint: revision)
-        if draftAtMs ?? 0 > 0 || isSorting || hasMarks { writer.write(varint: draftAtMs ?? 0) }
-        guard isSorting || hasMarks else { return }
-        writer.write(optionalText: section)
-        writer.write(varints: saved)
-        writer.write(varints: unsaved)
-        guard hasMarks else { return }
-        writer.write(optionalVarint: unreadFrom)
-        writer.write(varint: marksRevision)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("mutedUntilMs", &mutedUntilMs, shown: \.?.asTime)
+        try coder.field("isPinned", &isPinned)
+        try coder.field("isArchived", &isArchived)
+        try coder.field("isMarkedUnread", &isMarkedUnread)
+        try coder.field("draft", &draft, shown: \.?.asText)
+        try coder.field(&revision)
+        guard coder.goesOn(if: draftAtMs ?? 0 > 0 || isSorting || hasMarks) else { return }
+        try coder.field("draftAtMs", &draftAtMs, as: .zeroForNil(), shown: \.?.asTime)
+        guard coder.goesOn(if: isSorting || hasMarks) else {
+            return try coder.require(draftAtMs != nil, "end of own settings")
+        }
+        try coder.field("section", &section, shown: \.?.asText)
+        try coder.field("saved", &saved)
+        try coder.field(&unsaved)
+        guard coder.goesOn(if: hasMarks) else {
+            return try coder.require(isSorting, "end of own settings")
+        }
+        try coder.field("unreadFrom", &unreadFrom)
+        try coder.field("marksRevision", &marksRevision, shown: \.unlessZero)
+        try coder.require(hasMarks, "end of own settings")
+        coder.show(["revision": revision])
     }
 
     private var hasMarks: Bool { unreadFrom != nil || marksRevision > 0 }

@@ -53,7 +53,7 @@ package enum PeopleCommand: Equatable, Sendable {
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
-        case 1: self = .admit(try CommandCodec.readAccount(&reader), try Account(from: &reader))
+        case 1: self = .admit(try reader.read(), try Account(from: &reader))
         case 2: self = .account(try reader.readID(), try AccountChange(from: &reader))
         case 3:
             self = .relate(
@@ -111,7 +111,7 @@ package enum PeopleCommand: Equatable, Sendable {
         writer.write(kind)
         switch self {
         case .admit(let new, let account):
-            CommandCodec.write(new, to: &writer)
+            new.write(to: &writer)
             account.write(to: &writer)
         case .account(let user, let change):
             writer.write(id: user)

@@ -1,8 +1,8 @@
-import Bytes
+package import Bytes
 
 /// The settings that restrict people. In a cluster the strictest value of each holds on all nodes,
 /// or anybody could evade it by asking another node.
-package struct PeopleRules: Equatable, Sendable {
+package struct PeopleRules: Equatable, PortableRecord {
     package var registration: Registration.Mode = .open
     /// Nobody has chosen that ``registration`` is open, so it is open only to a node's own machine.
     package var isOpenOnlyLocally: Bool = false
@@ -31,26 +31,15 @@ package struct PeopleRules: Equatable, Sendable {
         return rules
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        let start = reader.offset
-        let (mode, isLocal) = (try reader.readText(), try reader.readFlag())
-        let factor = try reader.readCount(max: 1 << 20)
-        (fileBytes, userQuota) = (try reader.readVarint(), try reader.readOptionalVarint())
-        tokenMs = try reader.readVarint()
-        guard let registration = Registration.Mode(rawValue: mode) else {
-            throw .invalid(offset: start, what: "mode of registration")
-        }
-        (self.registration, isOpenOnlyLocally) = (registration, isLocal)
-        rateFactor = factor == 0 ? nil : factor
-    }
+    package static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(text: registration.rawValue)
-        writer.write(flag: isOpenOnlyLocally)
-        writer.write(varint: UInt64(rateFactor ?? 0))
-        writer.write(varint: fileBytes)
-        writer.write(optionalVarint: userQuota)
-        writer.write(varint: tokenMs)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        var mode = registration.rawValue
+        try coder.fields(&mode, &isOpenOnlyLocally)
+        registration = Registration.Mode(rawValue: mode) ?? .open
+        try coder.require(registration.rawValue == mode, "mode of registration")
+        try coder.field(&rateFactor, as: .zeroForNil(.number(max: 1 << 20)))
+        try coder.fields(&fileBytes, &userQuota, &tokenMs)
     }
 }
 

@@ -1,35 +1,33 @@
-import Bytes
+package import Bytes
 
 /// What one user does about another.
-package enum RelationChange: Equatable, Sendable {
+package enum RelationChange: Equatable, Portable {
     /// Asks or accepts; or withdraws, declines or ends.
     case friend(Bool)
     case block(Bool)
     /// Copies ``Account/writers`` to the pair, where messages are checked.
     case setWriters(Circle)
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
-        case 1: self = .friend(try reader.readFlag())
-        case 2: self = .block(try reader.readFlag())
-        case 3: self = .setWriters(try reader.readCase())
-        default: throw .invalid(offset: reader.offset - 1, what: "relation change")
+        case 1: self = try reader.read(Self.friend)
+        case 2: self = try reader.read(Self.block)
+        case 3: self = try reader.read(Self.setWriters)
+        default: throw reader.unknown("relation change")
         }
     }
 
-    func write(to writer: inout ByteWriter) {
-        let bytes: [UInt8] =
-            switch self {
-            case .friend(let isOn): [1, isOn ? 1 : 0]
-            case .block(let isOn): [2, isOn ? 1 : 0]
-            case .setWriters(let circle): [3, circle.rawValue]
-            }
-        writer.write(raw: bytes)
+    package func write(to writer: inout ByteWriter) {
+        switch self {
+        case .friend(let isOn): writer.write(kind: 1, isOn)
+        case .block(let isOn): writer.write(kind: 2, isOn)
+        case .setWriters(let circle): writer.write(kind: 3, circle)
+        }
     }
 }
 
 /// Where another person stands with the reader.
-package enum FriendState: UInt8, Sendable {
+package enum FriendState: UInt8, PortableCase {
     /// The reader has asked them.
     case asked = 1
     /// They ask the reader.
@@ -38,7 +36,7 @@ package enum FriendState: UInt8, Sendable {
 }
 
 /// What a user may know of their relation to another: not whether they are blocked.
-package struct RelationView: Equatable, Sendable {
+package struct RelationView: Equatable, PortableRecord {
     /// The other.
     package var user: UserID
     /// Nil if nobody has asked.
@@ -50,5 +48,11 @@ package struct RelationView: Equatable, Sendable {
         self.user = user
         self.state = state
         self.isBlocked = isBlocked
+    }
+
+    package static var blank: Self { Self(user: .zero, state: nil, isBlocked: false) }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&user, &state, &isBlocked)
     }
 }

@@ -4,9 +4,9 @@ package import Bytes
 package typealias ReportID = Identifier<Report>
 
 /// A complaint to the operators.
-package struct Report: Equatable, Sendable {
+package struct Report: Equatable, PortableRecord {
     /// What the reported message said, so that its sender cannot empty the report.
-    package struct Copy: Equatable, Sendable {
+    package struct Copy: Equatable, PortableRecord {
         /// A copy is kept for at most 30 days.
         package static let lifeMs: Milliseconds = 30 * 86_400_000
 
@@ -20,6 +20,14 @@ package struct Report: Equatable, Sendable {
         package init(text: String, isQuoted: Bool) {
             self.text = text
             self.isQuoted = isQuoted
+        }
+
+        package static var blank: Self { Self(text: "", isQuoted: false) }
+
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field("text", &text, shown: \.asText)
+            try coder.field("isQuoted", &isQuoted)
+            try coder.field("endMs", &endMs, shown: \.asTime)
         }
     }
 
@@ -48,29 +56,14 @@ extension Report {
         self.reason = reason
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        reporter = try reader.readID()
-        user = try reader.readID()
-        reason = try reader.readText()
-        conversation = try reader.readOptionalID()
-        seq = try reader.readVarint()
-        if reader.remaining == 0 { return }
-        var copy = Copy(text: try reader.readText(), isQuoted: try reader.readFlag())
-        copy.endMs = try reader.readVarint()
-        self.copy = copy
-    }
+    package static var blank: Self { Self(reporter: .zero, user: .zero, reason: "") }
 
-    /// Appends its bytes, which end a command or a row.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(id: reporter)
-        writer.write(id: user)
-        writer.write(text: reason)
-        writer.write(optionalID: conversation)
-        writer.write(varint: seq)
-        guard let copy else { return }
-        writer.write(text: copy.text)
-        writer.write(flag: copy.isQuoted)
-        writer.write(varint: copy.endMs)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("reporter", &reporter)
+        try coder.field("user", &user)
+        try coder.field("reason", &reason, shown: \.asText)
+        try coder.field("conversation", &conversation)
+        try coder.field("seq", &seq)
+        try coder.field("copy", &self.copy, as: .last())
     }
 }

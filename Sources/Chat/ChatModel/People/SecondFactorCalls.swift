@@ -1,5 +1,7 @@
+import Bytes
+
 /// Which accounts with a password must have a second factor. A later case is stricter.
-package enum SecondFactorRequirement: UInt8, CaseIterable, Sendable {
+package enum SecondFactorRequirement: UInt8, CaseIterable, PortableCase {
     case nobody, operators, all
 
     /// Its word in the protocol and on the command line.

@@ -1,4 +1,4 @@
-import Bytes
+package import Bytes
 
 /// A ``Command`` about webhooks and bots.
 ///
@@ -44,10 +44,10 @@ package enum ProgramCommand: Equatable, Sendable {
     private init(kind: UInt8, from reader: inout ByteReader) throws(DecodeError) {
         switch kind {
         case 1:
-            self = .admitBot(try CommandCodec.readAccount(&reader), try BotSettings(from: &reader))
+            self = .admitBot(try reader.read(), try BotSettings(from: &reader))
         case 2:
             self = .admitWebhook(
-                try CommandCodec.readAccount(&reader), try WebhookOrigin(from: &reader))
+                try reader.read(), try WebhookOrigin(from: &reader))
         case 3: self = .changeBot(try reader.readID(), try BotChange(from: &reader))
         case 4: self = .renewToken(try reader.readID(), try reader.readID())
         case 5:
@@ -90,10 +90,10 @@ package enum ProgramCommand: Equatable, Sendable {
         writer.write(kind)
         switch self {
         case .admitBot(let new, let settings):
-            CommandCodec.write(new, to: &writer)
+            new.write(to: &writer)
             settings.write(to: &writer)
         case .admitWebhook(let new, let origin):
-            CommandCodec.write(new, to: &writer)
+            new.write(to: &writer)
             origin.write(to: &writer)
         case .changeBot(let bot, let change):
             writer.write(id: bot)
@@ -122,7 +122,7 @@ package enum ProgramCommand: Equatable, Sendable {
 }
 
 /// What an operator changes of a bot; nil keeps.
-package struct BotChange: Equatable, Sendable {
+package struct BotChange: Equatable, PortableRecord {
     /// The name that people see.
     package var displayName: String?
     /// Empty removes the URL.
@@ -140,15 +140,10 @@ package struct BotChange: Equatable, Sendable {
         (self.addCommand, self.removeCommand) = (addCommand, removeCommand)
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            displayName: try reader.readOptionalText(), eventsURL: try reader.readOptionalText(),
-            addCommand: try reader.readOptionalText(), removeCommand: try reader.readOptionalText())
-    }
+    package static var blank: Self { Self() }
 
-    func write(to writer: inout ByteWriter) {
-        for text in [displayName, eventsURL, addCommand, removeCommand] {
-            writer.write(optionalText: text)
-        }
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&displayName, &eventsURL)
+        try coder.fields(&addCommand, &removeCommand)
     }
 }

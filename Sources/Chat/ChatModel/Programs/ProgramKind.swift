@@ -1,7 +1,7 @@
 package import Bytes
 
 /// The two kinds of accounts that programs use.
-package enum ProgramKind: UInt8, Sendable {
+package enum ProgramKind: UInt8, PortableCase {
     /// Reads and writes like a member, and is told what happens.
     case bot = 1
     /// Only writes, and only to one group.
@@ -12,7 +12,7 @@ package enum ProgramKind: UInt8, Sendable {
 }
 
 /// Where a webhook writes and how it came about.
-package struct WebhookOrigin: Equatable, Sendable {
+package struct WebhookOrigin: Equatable, PortableRecord {
     /// Its one group.
     package var group: ConversationID
     /// Nil when it was made with the operator's token.
@@ -24,21 +24,17 @@ package struct WebhookOrigin: Equatable, Sendable {
         (self.group, self.maker, self.atMs) = (group, maker, atMs)
     }
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            group: try reader.readID(), maker: try reader.readOptionalID(),
-            atMs: try reader.readVarint())
-    }
+    package static var blank: Self { Self(group: .zero, maker: nil, atMs: 0) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(id: group)
-        writer.write(optionalID: maker)
-        writer.write(varint: atMs)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("conversation", &group)
+        try coder.field("maker", &maker)
+        try coder.field("atMs", &atMs, shown: \.asTime)
     }
 }
 
 /// How a bot gets its events, and which commands it has.
-package struct BotSettings: Equatable, Sendable {
+package struct BotSettings: Equatable, PortableRecord {
     /// The most commands of a bot.
     package static let commandsMax = 50
     /// The most bytes of ``eventsURL``.
@@ -69,35 +65,20 @@ extension BotSettings {
         (self.eventsURL, self.commands) = (eventsURL, commands)
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(eventsURL: try reader.readOptionalText(), commands: [])
-        for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-            commands.append(try reader.readText())
-        }
-        socket = try reader.readVarint()
-        if reader.remaining == 0 { return }
-        let flags = try reader.readByte()
-        guard (1...7).contains(flags) else {
-            throw .invalid(offset: reader.offset - 1, what: "flag")
-        }
-        knowsThreads = flags & 1 != 0
-        if flags & 2 != 0 { tokenSeenBy = try reader.readID(UserID.self) }
-        if flags & 4 != 0 { urlChosenBy = try reader.readID(UserID.self) }
-    }
+    package static var blank: Self { Self(commands: []) }
 
-    /// Appends its bytes, which come last in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(optionalText: eventsURL)
-        writer.write(varint: UInt64(commands.count))
-        for command in commands { writer.write(text: command) }
-        writer.write(varint: socket)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("eventsURL", &eventsURL, shown: \.?.asSecret)
+        try coder.field("commands", &commands) { $0.map(\.asText).asField }
+        try coder.field("socket", &socket)
         var flags: UInt8 = knowsThreads ? 1 : 0
-        if tokenSeenBy != nil { flags |= 2 }
-        if urlChosenBy != nil { flags |= 4 }
-        if flags != 0 { writer.write(flags) }
-        if let tokenSeenBy { writer.write(id: tokenSeenBy) }
-        if let urlChosenBy { writer.write(id: urlChosenBy) }
+        flags |= UInt8(tokenSeenBy == nil ? 0 : 2) | UInt8(urlChosenBy == nil ? 0 : 4)
+        guard coder.goesOn(if: flags != 0) else { return }
+        try coder.field("knowsThreads", &flags) { .flag($0 & 1 != 0) }
+        try coder.require((1...7).contains(flags), "flags")
+        knowsThreads = flags & 1 != 0
+        if flags & 2 != 0 { try coder.field("tokenSeenBy", &tokenSeenBy, as: .unflagged()) }
+        if flags & 4 != 0 { try coder.field("urlChosenBy", &urlChosenBy, as: .unflagged()) }
     }
 
     /// The one form of a command, which may be typed without its slash or in capitals.

@@ -1,7 +1,7 @@
 package import Bytes
 
 /// A place in a shard's log. As the shard's row: no message before it is still to be pushed.
-package struct PushCursor: Equatable, Sendable {
+package struct PushCursor: Equatable, PortableRecord {
     /// The place exactly, as an index of the log.
     package var index: UInt64
     /// The same place as a time, for finding messages in the rows, which know no index.
@@ -17,14 +17,10 @@ package struct PushCursor: Equatable, Sendable {
         PushCursor(index: min(index, other.index), ms: min(ms, other.ms))
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(index: try reader.readVarint(), ms: try reader.readVarint())
-    }
+    package static var blank: Self { Self(index: 0, ms: 0) }
 
-    /// Appends its bytes, in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(varint: index)
-        writer.write(varint: ms)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("index", &index)
+        try coder.field("atMs", &ms, shown: \.asTime)
     }
 }

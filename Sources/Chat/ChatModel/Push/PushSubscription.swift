@@ -1,7 +1,7 @@
 package import Bytes
 
 /// Where and how a device takes pushes, as its browser says (RFC 8030, RFC 8291).
-package struct PushSubscription: Equatable, Sendable {
+package struct PushSubscription: Equatable, PortableRecord {
     /// Most bytes of ``endpoint``.
     package static let endpointBytesMax = 2_048
     /// Most bytes of ``page``, which every push repeats.
@@ -34,24 +34,16 @@ package struct PushSubscription: Equatable, Sendable {
         self.expiresAtMs = expiresAtMs
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            endpoint: try reader.readText(), publicKey: try reader.readPrefixedBytes(),
-            secret: try reader.readPrefixedBytes(), page: try reader.readText(),
-            expiresAtMs: try reader.readOptionalVarint())
-        keyNumber = try reader.readVarint()
-        wantsOnlyMentions = try reader.readFlag()
-    }
+    package static var blank: Self { Self(endpoint: "", publicKey: [], secret: [], page: "") }
 
-    /// Appends its bytes, in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(text: endpoint)
-        writer.write(prefixed: publicKey)
-        writer.write(prefixed: secret)
-        writer.write(text: page)
-        writer.write(optionalVarint: expiresAtMs)
-        writer.write(varint: keyNumber)
-        writer.write(flag: wantsOnlyMentions)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("endpoint", &endpoint, shown: \.asSecret)
+        try coder.field("publicKey", &publicKey, shown: \.asSecret)
+        try coder.field("secret", &secret, shown: \.asSecret)
+        try coder.field("page", &page, shown: \.asText)
+        try coder.field("expiresAtMs", &expiresAtMs, shown: \.?.asTime)
+        try coder.field(&keyNumber)
+        try coder.field("wantsOnlyMentions", &wantsOnlyMentions)
+        coder.show(["keyNumber": keyNumber])
     }
 }

@@ -1,7 +1,7 @@
 package import Bytes
 
 /// How long a message, or its files, are kept.
-package struct Lifetime: Equatable, Sendable {
+package struct Lifetime: Equatable, PortableRecord {
     /// Until somebody erases them.
     package static let unlimited = Lifetime()
     /// The most that a limit may be: 30 years.
@@ -32,10 +32,21 @@ package struct Lifetime: Equatable, Sendable {
         return Lifetime(
             ms: max(ms, otherMs), endsWhenReceived: endsWhenReceived && other.endsWhenReceived)
     }
+
+    package static var blank: Self { Self() }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("ms", &ms)
+        coder.show(["isUnlimited": ms == nil])
+        try coder.field("endsWhenReceived", &endsWhenReceived)
+        try coder.require(
+            ms ?? 0 <= Self.msMax && self == Self(ms: ms, endsWhenReceived: endsWhenReceived),
+            "lifetime")
+    }
 }
 
 /// What becomes of a conversation's messages. Where a part is nil, the server's default holds.
-package struct Retention: Equatable, Sendable {
+package struct Retention: Equatable, PortableRecord {
     /// Of a whole message.
     package var text: Lifetime?
     /// Of its files, which also go with the message.
@@ -48,35 +59,17 @@ package struct Retention: Equatable, Sendable {
         self.files = files
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        func lifetime() throws(DecodeError) -> Lifetime? {
-            guard try reader.readFlag() else { return nil }
-            let (start, ms) = (reader.offset, try reader.readOptionalVarint())
-            let lifetime = Lifetime(ms: ms, endsWhenReceived: try reader.readFlag())
-            guard lifetime.ms == ms, ms ?? 0 <= Lifetime.msMax else {
-                throw .invalid(offset: start, what: "lifetime")
-            }
-            return lifetime
-        }
-        self.init(text: try lifetime(), files: try lifetime())
-        isExempt = try reader.readFlag()
-    }
+    package static var blank: Self { Self() }
 
-    /// Appends its bytes, in commands, entries and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        for lifetime in [text, files] {
-            writer.write(flag: lifetime != nil)
-            guard let lifetime else { continue }
-            writer.write(optionalVarint: lifetime.ms)
-            writer.write(flag: lifetime.endsWhenReceived)
-        }
-        writer.write(flag: isExempt)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("text", &text)
+        try coder.field("files", &files)
+        try coder.field("isExempt", &isExempt)
     }
 }
 
 /// The operator's choices for all conversations.
-package struct RetentionPolicy: Equatable, Sendable {
+package struct RetentionPolicy: Equatable, PortableRecord {
     /// For those that have chosen nothing.
     package var standard: Retention
     /// For all, whatever they choose.
@@ -131,15 +124,11 @@ package struct RetentionPolicy: Equatable, Sendable {
         return result
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(standard: try Retention(from: &reader), maximum: try Retention(from: &reader))
-    }
+    package static var blank: Self { Self() }
 
-    /// Appends its bytes, in commands and rows alike.
-    package func write(to writer: inout ByteWriter) {
-        standard.write(to: &writer)
-        maximum.write(to: &writer)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("standard", &standard)
+        try coder.field("maximum", &maximum)
     }
 }
 

@@ -1,7 +1,7 @@
 package import Bytes
 
 /// A ``Command`` about the retention of one conversation.
-package enum RetentionChange: Equatable, Sendable {
+package enum RetentionChange: Equatable, Portable {
     /// Replaces the members' choice.
     case choose(by: UserID, Retention)
     /// An operator's word.
@@ -17,60 +17,36 @@ package enum RetentionChange: Equatable, Sendable {
     case expireImports(
         sentUpToMs: Milliseconds, isOfFiles: Bool, revision: UInt64, dueMs: Milliseconds)
 
-    init(from reader: inout ByteReader) throws(DecodeError) {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
-        case 1: self = .choose(by: try reader.readID(), try Retention(from: &reader))
-        case 2: self = .exempt(try reader.readFlag())
-        case 3:
-            self = .expire(
-                try Expiry(from: &reader), revision: try reader.readVarint(),
-                dueMs: try reader.readVarint())
-        case 4:
-            self = .chooseUnder(
-                try RetentionPolicy(from: &reader), by: try reader.readID(),
-                try Retention(from: &reader))
+        case 1: self = try reader.read(Self.choose)
+        case 2: self = try reader.read(Self.exempt)
+        case 3: self = try reader.read(Self.expire)
+        case 4: self = try reader.read(Self.chooseUnder)
         case 5: self = .indexImports
-        case 6:
-            self = .expireImports(
-                sentUpToMs: try reader.readVarint(), isOfFiles: try reader.readFlag(),
-                revision: try reader.readVarint(), dueMs: try reader.readVarint())
-        default: throw .invalid(offset: reader.offset - 1, what: "retention change")
+        case 6: self = try reader.read(Self.expireImports)
+        default: throw reader.unknown("retention change")
         }
     }
 
-    func write(to writer: inout ByteWriter) {
+    package func write(to writer: inout ByteWriter) {
         switch self {
-        case .choose(let user, let choice):
-            writer.write(UInt8(1))
-            writer.write(id: user)
-            choice.write(to: &writer)
-        case .exempt(let isExempt):
-            writer.write(UInt8(2))
-            writer.write(flag: isExempt)
+        case .choose(let user, let choice): writer.write(kind: 1, user, choice)
+        case .exempt(let isExempt): writer.write(kind: 2, isExempt)
         case .expire(let expiry, let revision, let dueMs):
-            writer.write(UInt8(3))
-            expiry.write(to: &writer)
-            writer.write(varint: revision)
-            writer.write(varint: dueMs)
+            writer.write(kind: 3, expiry, revision, dueMs)
         case .chooseUnder(let policy, let user, let choice):
-            writer.write(UInt8(4))
-            policy.write(to: &writer)
-            writer.write(id: user)
-            choice.write(to: &writer)
-        case .indexImports: writer.write(UInt8(5))
+            writer.write(kind: 4, policy, user, choice)
+        case .indexImports: writer.write(kind: 5)
         case .expireImports(let sentUpToMs, let isOfFiles, let revision, let dueMs):
-            writer.write(UInt8(6))
-            writer.write(varint: sentUpToMs)
-            writer.write(flag: isOfFiles)
-            writer.write(varint: revision)
-            writer.write(varint: dueMs)
+            writer.write(kind: 6, sentUpToMs, isOfFiles, revision, dueMs)
         }
     }
 }
 
 /// The end of all messages up to a seq, or of their files. A message that has nothing but files
 /// ends with them.
-package struct Expiry: Equatable, Sendable {
+package struct Expiry: Equatable, PortableRecord {
     /// The last seq.
     package var upTo: EntrySequence
     /// The text stays.
@@ -81,15 +57,11 @@ package struct Expiry: Equatable, Sendable {
         self.isOfFiles = isOfFiles
     }
 
-    /// Reads what ``write(to:)`` appended.
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(upTo: try reader.readVarint(), isOfFiles: try reader.readFlag())
-    }
+    package static var blank: Self { Self(upTo: 0, isOfFiles: false) }
 
-    /// Appends its bytes, in commands and entries alike.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(varint: upTo)
-        writer.write(flag: isOfFiles)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("upTo", &upTo)
+        try coder.field("isOfFiles", &isOfFiles)
     }
 }
 

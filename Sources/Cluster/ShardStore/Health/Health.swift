@@ -6,9 +6,9 @@ package import Replication
 /// and tells the others with its ``Gossip``.
 ///
 /// Layout: docs/formats/peer-frames.md.
-package struct Health: Equatable, Sendable {
+package struct Health: Equatable, PortableRecord {
     /// How long the syncs of the log take.
-    package enum Disk: UInt8, Sendable {
+    package enum Disk: UInt8, PortableCase {
         case sound
         /// A sync has lately taken a second.
         case slow
@@ -17,9 +17,16 @@ package struct Health: Equatable, Sendable {
     }
 
     /// Voters of a shard that came back without their data, and were needed for its majority.
-    package struct LostVotes: Equatable, Sendable {
-        package let shard: ShardID
-        package let nodes: [NodeNumber]
+    package struct LostVotes: Equatable, PortableRecord {
+        package private(set) var shard: ShardID
+        package private(set) var nodes: [NodeNumber]
+
+        package static var blank: Self { Self(shard: 0, nodes: []) }
+
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field(&shard, as: .shard)
+            try coder.field(&nodes)
+        }
     }
 
     package var disk: Disk = .sound
@@ -37,41 +44,14 @@ package struct Health: Equatable, Sendable {
 
     /// Whether the node is a good place for clients and for leaderships.
     package var takesWrites: Bool { !isFull && disk != .hanging }
+
+    package static var blank: Self { Self() }
+
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.fields(&disk, &isFull, &isInTouch)
+        try coder.fields(&reached, &missed, &lostVotes)
+    }
 }
 
 extension Health: Portable {
-    package init(from reader: inout ByteReader) throws {
-        let offset = reader.offset
-        guard let disk = Disk(rawValue: try reader.readByte()) else {
-            throw DecodeError.invalid(offset: offset, what: "state of a disk")
-        }
-        self.disk = disk
-        (isFull, isInTouch) = (try reader.readFlag(), try reader.readFlag())
-        (reached, missed) = (try reader.readNodes(), try reader.readNodes())
-        for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-            lostVotes.append(
-                LostVotes(shard: try reader.readShard(), nodes: try reader.readNodes()))
-        }
-    }
-
-    /// Appends the fields in the order of their declaration.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(disk.rawValue)
-        writer.write(flag: isFull)
-        writer.write(flag: isInTouch)
-        for nodes in [reached, missed] { writer.write(varints: nodes.map(UInt64.init)) }
-        writer.write(varint: UInt64(lostVotes.count))
-        for loss in lostVotes {
-            writer.write(shard: loss.shard)
-            writer.write(varints: loss.nodes.map(UInt64.init))
-        }
-    }
-}
-
-extension ByteReader {
-    fileprivate mutating func readNodes() throws -> [NodeNumber] {
-        try (0..<readCount(max: remaining)).map { _ in
-            NodeNumber(try readCount(max: Int(NodeNumber.max)))
-        }
-    }
 }

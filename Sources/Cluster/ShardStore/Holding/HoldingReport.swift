@@ -6,71 +6,56 @@ import RaftCore
 /// Whoever is outside a Raft group learns all that it knows of the group from these.
 ///
 /// Layout: docs/formats/peer-frames.md.
-struct HoldingReport: Equatable, Portable {
+struct HoldingReport: Equatable, PortableRecord {
     /// A group as its leader sees it, once it has committed an entry of its own term.
-    struct Lead: Equatable, Sendable {
-        let term: Term
-        let commitIndex: LogIndex
-        let voters: [ReplicaID]
+    struct Lead: Equatable, PortableRecord {
+        var term: Term
+        var commitIndex: LogIndex
+        var voters: [ReplicaID]
         /// Those of the committed configuration, and of the newest.
-        let members: [ReplicaID]
+        var members: [ReplicaID]
+
+        static var blank: Self { Self(term: 0, commitIndex: 0, voters: [], members: []) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field(&term, as: .counter)
+            try coder.field(&commitIndex, as: .counter)
+            try coder.fields(&voters, &members)
+        }
     }
 
-    struct Item: Equatable, Portable {
-        let shard: ShardID
+    struct Item: Equatable, PortableRecord {
+        var shard: ShardID
         /// Nil while the replica is being dropped.
-        let name: ReplicaID?
+        var name: ReplicaID?
         /// The node answers from its own rows.
-        let isLocal: Bool
+        var isLocal: Bool
         var lead: Lead?
+
+        static var blank: Self { Self(shard: 0, name: nil, isLocal: false) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field(&shard, as: .shard)
+            try coder.fields(&name, &isLocal, &lead)
+        }
     }
 
     /// The map that the node goes by.
-    let epoch: UInt64
+    var epoch: UInt64
     /// The node lacks a shard, or has lacked one, so the others have to report to it.
-    let wantsReports: Bool
+    var wantsReports: Bool
     /// All finished splits that the node knows.
-    let splits: [Split]
-    let items: [Item]
+    var splits: [Split]
+    var items: [Item]
 
     subscript(shard: ShardID) -> Item? { items.first { $0.shard == shard } }
-}
 
-extension HoldingReport {
-    init(from reader: inout ByteReader) throws {
-        self.init(
-            epoch: try reader.readCounter(), wantsReports: try reader.readFlag(),
-            splits: try [Split](reading: &reader), items: try reader.readList())
-    }
+    static var blank: Self { Self(epoch: 0, wantsReports: false, splits: [], items: []) }
 
-    func write(to writer: inout ByteWriter) {
-        writer.write(varint: epoch)
-        writer.write(flag: wantsReports)
-        splits.write(to: &writer)
-        writer.write(list: items)
-    }
-}
-
-extension HoldingReport.Item {
-    init(from reader: inout ByteReader) throws {
-        self.init(
-            shard: try reader.readShard(), name: try reader.readOptionalVarint(),
-            isLocal: try reader.readFlag())
-        guard try reader.readFlag() else { return }
-        lead = HoldingReport.Lead(
-            term: try reader.readCounter(), commitIndex: try reader.readCounter(),
-            voters: try reader.readVarints(), members: try reader.readVarints())
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(shard: shard)
-        writer.write(optionalVarint: name)
-        writer.write(flag: isLocal)
-        writer.write(flag: lead != nil)
-        guard let lead else { return }
-        writer.write(varint: lead.term)
-        writer.write(varint: lead.commitIndex)
-        writer.write(varints: lead.voters)
-        writer.write(varints: lead.members)
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field(&epoch, as: .counter)
+        try coder.field(&wantsReports)
+        try coder.field(&splits, as: .splits)
+        try coder.field(&items)
     }
 }

@@ -37,7 +37,7 @@ extension Offspring {
     /// Takes what ``write(to:)`` appended.
     init(of shard: ShardID, from reader: inout ByteReader) throws {
         let start = reader.offset
-        splits = try [Split](reading: &reader)
+        splits = try reader.readList(max: Int(ShardMap.dataShardsMax))
         if splits.isEmpty { return }
         newborns = try CutStateFormat.decode(try reader.readPrefixedBytes())
         let children = splits.filter(\.isFinished).map(\.child)

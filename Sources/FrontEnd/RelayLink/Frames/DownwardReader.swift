@@ -22,15 +22,11 @@ package struct DownwardReader: Sendable {
                 node: try reader.readText(), epoch: try reader.readVarint(), try readLimits(&reader)
             )
         case 2: .answer(to: try reader.readVarint(), try readAnswer(&reader))
-        case 3: .event(try readEvent(&reader), sockets: try readSockets(&reader))
+        case 3:
+            .event(try readEvent(&reader), sockets: try reader.readList(max: LinkLimits.socketsMax))
         case 4: .missed
         default: throw invalid("kind of frame", reader)
         }
-    }
-
-    private func readSockets(_ reader: inout ByteReader) throws -> [UInt64] {
-        let count = try reader.readCount(max: min(reader.remaining, LinkLimits.socketsMax))
-        return try (0..<count).map { _ in try reader.readVarint() }
     }
 
     private func readLimits(_ reader: inout ByteReader) throws -> Limits {
@@ -52,7 +48,7 @@ package struct DownwardReader: Sendable {
                 Identity(
                     user: try reader.readID(), device: try reader.readID(),
                     expiresAtMs: try reader.readVarint()))
-        case 3: .presence(try [PresenceView](reading: &reader))
+        case 3: .presence(try reader.read())
         default: throw invalid("kind of answer", reader)
         }
     }

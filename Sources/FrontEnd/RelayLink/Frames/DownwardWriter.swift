@@ -36,23 +36,19 @@ package struct DownwardWriter {
     private mutating func write(_ frame: DownwardFrame) {
         switch frame {
         case .welcome(let node, let epoch, let limits):
-            writer.write(UInt8(1))
-            writer.write(text: node)
-            writer.write(varint: epoch)
+            writer.write(kind: 1, node, epoch)
             for count in DownwardFrame.counts {
                 writer.write(varint: UInt64(limits[keyPath: count]))
             }
             writer.write(varint: limits.mediaBytes)
             writer.write(flag: limits.isRateLimited)
         case .answer(let question, let answer):
-            writer.write(UInt8(2))
-            writer.write(varint: question)
+            writer.write(kind: 2, question)
             write(answer)
         case .event(let body, let sockets):
             writer.write(UInt8(3))
             write(body)
-            writer.write(varint: UInt64(sockets.count))
-            for socket in sockets { writer.write(varint: socket) }
+            writer.write(varints: sockets)
         case .missed: writer.write(UInt8(4))
         }
     }
@@ -71,13 +67,9 @@ package struct DownwardWriter {
             writer.write(optionalID: changes.last)
             writer.write(flag: changes.isPartial)
         case .identity(let identity):
-            writer.write(UInt8(2))
-            writer.write(id: identity.user)
-            writer.write(id: identity.device)
-            writer.write(varint: identity.expiresAtMs)
+            writer.write(kind: 2, identity.user, identity.device, identity.expiresAtMs)
         case .presence(let views):
-            writer.write(UInt8(3))
-            views.write(to: &writer)
+            writer.write(kind: 3, views)
         }
     }
 
@@ -85,9 +77,7 @@ package struct DownwardWriter {
         switch body {
         case .frame(let frame): embed(frame)
         case .listed(let conversation, let head):
-            writer.write(UInt8(2))
-            writer.write(id: conversation)
-            writer.write(varint: head)
+            writer.write(kind: 2, conversation, head)
         case .missed: writer.write(UInt8(3))
         case .closed(let code):
             writer.write(UInt8(4))

@@ -23,17 +23,23 @@ enum NodeFrame: Equatable, Sendable {
     case views(request: UInt64, [PresenceView])
 
     /// A sign of life of a socket on another node.
-    struct PresenceNote: Equatable, Sendable {
-        enum What: UInt8, Sendable {
+    struct PresenceNote: Equatable, PortableRecord {
+        enum What: UInt8, PortableCase {
             case active = 1
             case away = 2
             case left = 3
             case lost = 4
         }
 
-        let user: UserID
-        let lease: UInt64
-        let what: What
+        var user: UserID
+        var lease: UInt64
+        var what: What
+
+        static var blank: Self { Self(user: .zero, lease: 0, what: .lost) }
+
+        mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.fields(&user, &lease, &what)
+        }
     }
 
     func encoded() -> [UInt8] {
@@ -41,26 +47,15 @@ enum NodeFrame: Equatable, Sendable {
         switch self {
         case .formationAsk: writer.write(UInt8(1))
         case .formation(let formation): Self.write(formation, &writer)
-        case .presence(let notes):
-            writer.write(UInt8(11))
-            Self.write(notes, &writer)
-        case .leasesAsk: writer.write(UInt8(16))
+        case .presence(let notes): writer.write(kind: 11, notes)
+        case .typing(let conversation, let user): writer.write(kind: 12, conversation, user)
+        case .leasesAsk: writer.write(kind: 16)
         case .leases(let ring, let notes):
-            writer.write(UInt8(17))
+            writer.write(kind: 17)
             writer.write(fixed: ring)
-            Self.write(notes, &writer)
-        case .subscribe(let request, let users):
-            writer.write(UInt8(18))
-            writer.write(varint: request)
-            writer.write(ids: users)
-        case .views(let request, let views):
-            writer.write(UInt8(19))
-            writer.write(varint: request)
-            views.write(to: &writer)
-        case .typing(let conversation, let user):
-            writer.write(UInt8(12))
-            writer.write(id: conversation)
-            writer.write(id: user)
+            notes.write(to: &writer)
+        case .subscribe(let request, let users): writer.write(kind: 18, request, users)
+        case .views(let request, let views): writer.write(kind: 19, request, views)
         }
         return writer.bytes
     }
@@ -71,12 +66,12 @@ enum NodeFrame: Equatable, Sendable {
             switch try reader.readByte() {
             case 1: .formationAsk
             case 2: .formation(try readFormation(&reader))
-            case 11: .presence(try readNotes(&reader))
-            case 12: .typing(try reader.readID(), try reader.readID())
+            case 11: try reader.read(Self.presence)
+            case 12: try reader.read(Self.typing)
             case 16: .leasesAsk
-            case 17: .leases(ring: try reader.readFixed(), try readNotes(&reader))
-            case 18: .subscribe(request: try reader.readVarint(), try reader.readIDs())
-            case 19: .views(request: try reader.readVarint(), try [PresenceView](reading: &reader))
+            case 17: .leases(ring: try reader.readFixed(), try reader.read())
+            case 18: try reader.read(Self.subscribe)
+            case 19: try reader.read(Self.views)
             default: throw DecodeError.invalid(offset: 0, what: "kind of a node's frame")
             }
         }
@@ -129,29 +124,5 @@ enum NodeFrame: Equatable, Sendable {
             dataShards: dataShards)
         formation.level = level
         return formation
-    }
-
-    private static func write(_ notes: [PresenceNote], _ writer: inout ByteWriter) {
-        writer.write(varint: UInt64(notes.count))
-        for note in notes {
-            writer.write(id: note.user)
-            writer.write(varint: note.lease)
-            writer.write(note.what.rawValue)
-        }
-    }
-
-    private static func readNotes(_ reader: inout ByteReader) throws -> [PresenceNote] {
-        let count = try reader.readCount(max: reader.remaining / 18)
-        var notes: [PresenceNote] = []
-        for _ in 0..<count {
-            let user: UserID = try reader.readID()
-            let lease = try reader.readVarint()
-            let place = reader.offset
-            guard let what = PresenceNote.What(rawValue: try reader.readByte()) else {
-                throw DecodeError.invalid(offset: place, what: "presence")
-            }
-            notes.append(PresenceNote(user: user, lease: lease, what: what))
-        }
-        return notes
     }
 }

@@ -6,13 +6,13 @@ package import ShardStore
 /// conversations live on three nodes. Rates are averages over ``windowMs``.
 ///
 /// Layout: docs/formats/peer-frames.md.
-package struct NodeWork: Equatable, Sendable {
+package struct NodeWork: Equatable, PortableRecord {
     /// A shard for which the node answers from its own rows.
-    package struct Shard: Equatable, Sendable {
+    package struct Shard: Equatable, PortableRecord {
         /// Its number.
-        package let shard: ShardID
+        package private(set) var shard: ShardID
         /// How many slots it had. A split makes the figures void.
-        package let slotCount: Int
+        package private(set) var slotCount: Int
         /// The estimated size of its rows in tables.
         package var tableBytes: UInt64 = 0
         /// The rate of its commands.
@@ -34,6 +34,22 @@ package struct NodeWork: Equatable, Sendable {
 
         package init(shard: ShardID, slotCount: Int) {
             (self.shard, self.slotCount) = (shard, slotCount)
+        }
+
+        package static var blank: Self { Self(shard: 0, slotCount: 0) }
+
+        package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+            try coder.field(&shard, as: .shard)
+            try coder.field(&slotCount, as: .number(max: Slot.count))
+            try coder.field(&tableBytes, as: .number(max: 1 << 48))
+            try coder.figure(&commandsPerSecond)
+            try coder.figure(&bytesPerSecond)
+            try coder.figure(&busyRatio, max: 1)
+            try coder.figure(&upperShare, max: 1)
+            try coder.figure(&topShare, max: 1)
+            try coder.median(&sizeMedian)
+            try coder.median(&loadMedian)
+            try coder.field(&top)
         }
     }
 
@@ -69,74 +85,33 @@ package struct NodeWork: Equatable, Sendable {
 
     /// The figures of a local shard.
     package subscript(shard: ShardID) -> Shard? { shards.first { $0.shard == shard } }
-}
 
-extension NodeWork: Portable {
-    package init(from reader: inout ByteReader) throws {
-        guard try reader.readByte() == Self.frameKind else {
-            throw DecodeError.invalid(offset: 0, what: "kind of a node's frame")
-        }
-        busyRatio = try reader.readMillionths(max: 1)
-        shards = try reader.readList()
-        for _ in 0..<(try reader.readCount(max: reader.remaining)) {
-            vacant.append(try reader.readShard())
-        }
-        splits = try [Split](reading: &reader)
-    }
+    package static var blank: Self { Self() }
 
-    /// Appends the whole frame.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(Self.frameKind)
-        writer.write(millionths: busyRatio)
-        writer.write(list: shards)
-        writer.write(varint: UInt64(vacant.count))
-        for shard in vacant { writer.write(shard: shard) }
-        splits.write(to: &writer)
+    package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        var kind = Self.frameKind
+        try coder.field(&kind)
+        try coder.require(kind == Self.frameKind, "kind of a node's frame")
+        try coder.figure(&busyRatio, max: 1)
+        try coder.field(&shards)
+        try coder.field(&vacant, as: .list(of: .shard))
+        try coder.field(&splits, as: .splits)
     }
 }
 
-extension NodeWork.Shard: Portable {
-    package init(from reader: inout ByteReader) throws {
-        self.init(shard: try reader.readShard(), slotCount: try reader.readCount(max: Slot.count))
-        tableBytes = UInt64(try reader.readCount(max: 1 << 48))
-        commandsPerSecond = try reader.readMillionths()
-        bytesPerSecond = try reader.readMillionths()
-        busyRatio = try reader.readMillionths(max: 1)
-        upperShare = try reader.readMillionths(max: 1)
-        topShare = try reader.readMillionths(max: 1)
-        sizeMedian = try reader.readMedian()
-        loadMedian = try reader.readMedian()
-        if try reader.readFlag() { top = try ConversationID(from: &reader) }
-    }
-
-    /// Appends its bytes.
-    package func write(to writer: inout ByteWriter) {
-        writer.write(shard: shard)
-        writer.write(varint: UInt64(slotCount))
-        writer.write(varint: tableBytes)
-        for figure in [commandsPerSecond, bytesPerSecond, busyRatio, upperShare, topShare] {
-            writer.write(millionths: figure)
-        }
-        for slot in [sizeMedian, loadMedian] { writer.write(varint: UInt64(slot?.rawValue ?? 0)) }
-        writer.write(flag: top != nil)
-        top?.write(to: &writer)
-    }
-}
-
-extension ByteWriter {
-    fileprivate mutating func write(millionths value: Double) {
-        write(varint: UInt64((value * 1e6).rounded()))
-    }
-}
-
-extension ByteReader {
-    fileprivate mutating func readMillionths(max: Int = 1 << 40) throws -> Double {
-        Double(try readCount(max: max * 1_000_000)) / 1e6
+extension FieldCoder {
+    /// A figure from 0 to `max`, in millionths.
+    fileprivate mutating func figure(_ value: inout Double, max: Int = 1 << 40) throws(DecodeError)
+    {
+        var millionths = UInt64((value * 1e6).rounded())
+        try field(&millionths, as: .number(max: max * 1_000_000))
+        value = Double(millionths) / 1e6
     }
 
     /// No upper half begins at slot 0, so that stands for none.
-    fileprivate mutating func readMedian() throws -> Slot? {
-        let number = try readCount(max: Slot.count - 1)
-        return number == 0 ? nil : Slot(rawValue: UInt16(number))
+    fileprivate mutating func median(_ median: inout Slot?) throws(DecodeError) {
+        var slot = median ?? Slot(rawValue: 0)
+        try field(&slot)
+        median = slot.rawValue == 0 ? nil : slot
     }
 }

@@ -29,7 +29,7 @@ package struct AppliedEntry: Portable {
 }
 
 extension AppliedEntry {
-    package init(from reader: inout ByteReader) throws {
+    package init(from reader: inout ByteReader) throws(DecodeError) {
         self.init(
             shard: try reader.readShard(), index: try reader.readCounter(),
             turn: try reader.readCounter(), innerMs: try reader.readCounter())
@@ -119,55 +119,31 @@ extension ByteWriter {
     fileprivate mutating func write(event: Event) {
         switch event {
         case .entry(let entry, let audience):
-            write(1, entry.seq)
-            write(id: entry.conversation)
-            write(prefixed: EntryCodec.encode(entry))
-            write(ids: audience.members)
-            write(ids: entry.body.target.map { audience.split(at: $0).others } ?? [])
-            write(ids: audience.bots)
+            let others = entry.body.target.map { audience.split(at: $0).others } ?? []
+            write(kind: 1, entry.seq, entry.conversation, EntryCodec.encode(entry))
+            for users in [audience.members, others, audience.bots] { write(ids: users) }
         case .entries(let id, let seqs, let audience):
-            write(2, seqs.lowerBound, seqs.upperBound - seqs.lowerBound)
-            write(id: id)
-            write(ids: audience?.members ?? [])
+            write(
+                kind: 2, seqs.lowerBound, seqs.upperBound - seqs.lowerBound, id,
+                audience?.members ?? [])
         case .mark(let id, let mark, let audience):
-            write(3, mark.delivered, mark.read)
-            write(id: id)
-            write(id: mark.user)
-            write(ids: audience?.members ?? [mark.user])
-        case .listed(let user, let id, let head):
-            write(4, head)
-            write(id: user)
-            write(id: id)
-        case .relation(let user, let relation):
-            write(UInt8(5))
-            write(id: user)
-            write(id: relation.user)
-            write(flag: relation.state != nil)
-            if let state = relation.state { write(state.rawValue) }
-            write(flag: relation.isBlocked)
-        case .own(let user, let id, let settings):
-            write(UInt8(6))
-            write(id: user)
-            write(id: id)
-            var inner = ByteWriter()
-            settings.write(to: &inner)
-            write(prefixed: inner.bytes)
-        case .blob(let record, let isDeleted):
-            write(7, isDeleted ? 1 : 0)
-            var inner = ByteWriter()
-            CommandCodec.write(record, to: &inner)
-            write(prefixed: inner.bytes)
+            write(
+                kind: 3, mark.delivered, mark.read, id, mark.user, audience?.members ?? [mark.user])
+        case .listed(let user, let id, let head): write(kind: 4, head, user, id)
+        case .relation(let user, let relation): write(kind: 5, user, relation)
+        case .own(let user, let id, let settings): write(kind: 6, user, id, settings.packed)
+        case .blob(let record, let isDeleted): write(kind: 7, isDeleted, record.packed)
         default: preconditionFailure("no other event leaves its node")
         }
     }
 }
 
 extension ByteReader {
-    mutating func readAudience() throws -> Audience {
+    mutating func readAudience() throws(DecodeError) -> Audience {
         Audience(ascending: try readAscendingUsers())
     }
 
-    private mutating func readAscendingUsers() throws -> [UserID] {
+    private mutating func readAscendingUsers() throws(DecodeError) -> [UserID] {
         let (start, users): (_, [UserID]) = (offset, try readIDs())
         guard zip(users, users.dropFirst()).allSatisfy(<) else {
             throw DecodeError.invalid(offset: start, what: "audience")
@@ -175,7 +151,15 @@ extension ByteReader {
         return users
     }
 
-    fileprivate mutating func readEvent() throws -> Event {
+    /// Takes a record behind its length, which tells where its last fields end.
+    private mutating func readPacked<Value: Portable>() throws(DecodeError) -> Value {
+        var inner = ByteReader(try readPrefixed())
+        let value = try Value(from: &inner)
+        try inner.expectEnd()
+        return value
+    }
+
+    fileprivate mutating func readEvent() throws(DecodeError) -> Event {
         switch try readByte() {
         case 1:
             let (seq, id): (_, ConversationID) = (try readCounter(), try readID())
@@ -196,22 +180,12 @@ extension ByteReader {
         case 4:
             let head = try readCounter()
             return .listed(user: try readID(), try readID(), head: head)
-        case 5:
-            return .relation(
-                user: try readID(),
-                RelationView(
-                    user: try readID(), state: try readFlag() ? try readCase() as FriendState : nil,
-                    isBlocked: try readFlag()))
-        case 6:
-            return .own(
-                user: try readID(), try readID(),
-                try Self.readAll(readPrefixedBytes()) { try OwnSettings(from: &$0) })
+        case 5: return try read(Event.relation)
+        case 6: return .own(user: try readID(), try readID(), try readPacked())
         case 7:
             let isDeleted = try readFlag()
-            return .blob(
-                try Self.readAll(readPrefixedBytes()) { try CommandCodec.readBlob(&$0) },
-                isDeleted: isDeleted)
-        default: throw DecodeError.invalid(offset: offset - 1, what: "event")
+            return .blob(try readPacked(), isDeleted: isDeleted)
+        default: throw unknown("event")
         }
     }
 }

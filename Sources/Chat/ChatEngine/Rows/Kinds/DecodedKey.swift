@@ -1,3 +1,4 @@
+package import Bytes
 import ChatModel
 package import LSMTree
 

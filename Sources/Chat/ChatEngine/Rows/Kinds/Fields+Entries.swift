@@ -1,23 +1,22 @@
+package import Bytes
 import ChatModel
 
 // The fields of the entries of a conversation.
 
-extension MembershipChange: NamedCase {}
-
 extension StoredEntry: FieldRecord {
-    var fields: Fields {
+    package var fields: RowFields {
         let (type, body) = typeAndBody
-        let origin: Fields = [
+        let origin: RowFields = [
             "type": type.asWord, "atMs": entry.atMs.asTime, "from": entry.from, "m": entry.m,
             "cid": entry.cid,
         ]
-        let chain: Fields = [
+        let chain: RowFields = [
             "edits": edits > 0 ? edits : nil, "previous": previous > 0 ? previous : nil,
         ]
         return origin.adding(chain).adding(body)
     }
 
-    private var typeAndBody: (String, Fields) {
+    private var typeAndBody: (String, RowFields) {
         switch entry.body {
         case .message(let message): ("message", message.fields.adding(message.content.fields))
         case .edit(let target, let content): ("edit", content.fields.adding(["target": target]))
@@ -31,15 +30,15 @@ extension StoredEntry: FieldRecord {
         case .annotation(let target, .pin(let isRemoved)):
             ("pin", ["target": target, "isRemoved": isRemoved])
         case .retention(let choice): ("retention", ["choice": choice])
-        case .expiry(let expiry): ("expiry", ["upTo": expiry.upTo, "isOfFiles": expiry.isOfFiles])
+        case .expiry(let expiry): ("expiry", expiry.fields)
         case .encryption(let change):
-            ("encryption", ["keyEpoch": change.keyEpoch, "sharedWith": change.sharedWith])
+            ("encryption", change.fields)
         }
     }
 }
 
 extension Message: FieldRecord {
-    var fields: Fields {
+    package var fields: RowFields {
         [
             "revision": revision, "isErased": isErased, "editedAtMs": editedAtMs?.asTime,
             "replyToUser": replyToUser,
@@ -48,7 +47,7 @@ extension Message: FieldRecord {
 }
 
 extension MessageContent: FieldRecord {
-    var fields: Fields {
+    package var fields: RowFields {
         let hash = encrypted.flatMap { EncryptedMessage($0) }.map { [UInt8]($0.keyEpochHash) }
         return [
             "replyTo": replyTo, "thread": thread, "mentions": mentions, "media": media,
@@ -59,11 +58,11 @@ extension MessageContent: FieldRecord {
 }
 
 extension ThreadLink: FieldRecord {
-    var fields: Fields { ["root": root, "isAlsoInConversation": isAlsoInConversation] }
+    package var fields: RowFields { ["root": root, "isAlsoInConversation": isAlsoInConversation] }
 }
 
 extension MediaReference: FieldRecord {
-    var fields: Fields {
+    package var fields: RowFields {
         [
             "blob": blob, "name": name.asText, "type": type.asText, "size": size,
             "width": look.width, "height": look.height, "thumbnail": look.thumbnail,
@@ -73,7 +72,7 @@ extension MediaReference: FieldRecord {
 }
 
 extension GroupRule: FieldRecord {
-    var fields: Fields {
+    package var fields: RowFields {
         switch self {
         case .openHistory(let isOn): ["openHistory": (isOn ? "on" : "off").asWord]
         case .open(let isOn): ["open": (isOn ? "on" : "off").asWord]

@@ -73,7 +73,7 @@ struct RowDefinition: Sendable {
 
 /// How the value of a kind of row becomes fields.
 struct ValueLayout: Sendable {
-    let decode: @Sendable (_ key: [UInt8], _ value: [UInt8]) throws -> Fields
+    let decode: @Sendable (_ key: [UInt8], _ value: [UInt8]) throws -> RowFields
 
     static let empty: ValueLayout = ValueLayout { _, value in
         guard value.isEmpty else { throw DecodeError.invalid(offset: 0, what: "empty value") }
