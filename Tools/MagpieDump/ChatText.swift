@@ -72,7 +72,12 @@ final class ChatText {
             named("import into \(conversation): ")
                 + messages.map { Self.words($0.content) }.joined(separator: ", ")
         case .encryption(let command): named(Self.words(command))
-        default: Self.name(ofCase: command)
+        case .user(let command): Self.name(ofCase: command)
+case .conversation(let command): Self.name(ofCase: command)
+case .feed(let command): Self.name(ofCase: command)
+case .blob(let command): Self.name(ofCase: command)
+case .cluster(let command): Self.name(ofCase: command)
+default: Self.name(ofCase: command)
         }
     }
 

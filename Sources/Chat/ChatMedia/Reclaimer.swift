@@ -93,7 +93,9 @@ final class Reclaimer: @unchecked Sendable {
             }
         }
         for (blob, fate) in batch {
-            site.hooks.propose(.setFate(blob, fate)) { tally.count(if: (try? $0.get()) != nil) }
+            site.hooks.propose(.blob(.setFate(blob, fate))) {
+                tally.count(if: (try? $0.get()) != nil)
+            }
         }
     }
 }

@@ -52,7 +52,7 @@ package final class RemoteLoop: DeliveryLoop, LinkEnd {
 
     /// Acts on a frame of the relay.
     package func receive(_ bytes: [UInt8]) throws {
-        let frame = try UpwardFrame.decode(bytes)
+        let frame = try UpwardFrame(unpacking: bytes)
         let identity = try state.withLock { state in
             state.receivedCount += 1
             guard frame.number == state.receivedCount else {

@@ -44,7 +44,7 @@ package final class SettingsExchange: Sendable {
         guard !cluster.isAlone, cluster.isMember, shards.level.sharesSettings,
             stored.withLock({ $0 != own })
         else { return done() }
-        shards.propose(.setNodeSettings(own)) { _ in done() }
+        shards.propose(.cluster(.setNodeSettings(own))) { _ in done() }
     }
 
     /// The node calls it each second.

@@ -93,7 +93,7 @@ package final class Splits: Sendable {
             }
             return try plan(queries.shards)
         } then: { [self] split in
-            shards.propose(.split(.reserve, split), orRefuse: answer) { _ in answer(.success(split))
+            shards.propose(.cluster(.split(.reserve, split)), orRefuse: answer) { _ in answer(.success(split))
             }
         }
     }
@@ -177,7 +177,7 @@ package final class Splits: Sendable {
         } then: { [self] next in
             guard let (step, split) = next else { return rest() }
             let propose: @Sendable (Split.Step, Int) -> Void = { [self] step, cutsLeft in
-                shards.propose(.split(step, split), orRefuse: rest) { [self] _ in
+                shards.propose(.cluster(.split(step, split)), orRefuse: rest) { [self] _ in
                     guard step == .finish else { return advance(cutsLeft: cutsLeft) }
                     notice(
                         "shard \(split.parent) is split: shard \(split.child) has \(split.share)")

@@ -14,18 +14,18 @@ import Testing
         var world = World()
         #expect(try world.ask.clusterMap() == nil)
         for epoch in [0, 1, 3] as [UInt64] {
-            #expect(try world.run(.setMap(map(epoch, [1, 2]))).code == .conflict)
+            #expect(try world.run(.cluster(.setMap(map(epoch, [1, 2])))).code == .conflict)
             #expect(try world.events.isEmpty && world.ask.clusterMap() == nil)
         }
         let second = map(2, [1, 2, 3])
-        #expect(try world.run(.setMap(second)) == .done)
+        #expect(try world.run(.cluster(.setMap(second))) == .done)
         guard case .map(second)? = world.events.first, world.events.count == 1 else {
             Issue.record("told: \(world.events)")
             return
         }
         #expect(try world.ask.clusterMap() == second)
         // Two operators at once: both made epoch 3 from epoch 2.
-        let results = try world.run([.setMap(map(3, [1, 2])), .setMap(map(3, [1, 3]))])
+        let results = try world.run([.cluster(.setMap(map(3, [1, 2]))), .cluster(.setMap(map(3, [1, 3])))])
         #expect(results[0] == .done && results[1].code == .conflict)
         #expect(try world.ask.clusterMap() == map(3, [1, 2]))
     }

@@ -3,8 +3,8 @@ import ChatModel
 import LSMTree
 import Testing
 
-/// Rows that fail the test when a rule reads beyond ``Command/slots``. A node lets a command past a
-/// table in quarantine by those slots, and stops if the rule then needs the table.
+/// Rows that fail the test when a rule reads beyond its ``CommandTerms/partitions``. A node lets a
+/// command past a table in quarantine by those, and stops if the rule then needs the table.
 struct DeclaredRows: RowView {
     private let rows: MemoryRows
     /// Nil if a split is among the commands, which may read anything.
@@ -12,8 +12,9 @@ struct DeclaredRows: RowView {
 
     init(_ rows: MemoryRows, of commands: [Command]) {
         self.rows = rows
-        let hasSplit = commands.contains { if case .split = $0 { true } else { false } }
-        slots = hasSplit ? nil : Set(commands.flatMap(\.slots).map { Int($0.rawValue) })
+        let hasSplit = commands.contains { if case .cluster(.split) = $0 { true } else { false } }
+        slots =
+            hasSplit ? nil : Set(commands.flatMap(\.terms.partitions.all).map { Int($0.rawValue) })
     }
 
     func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {

@@ -60,11 +60,11 @@ import Testing
         var world = World()
         let group = try world.group(Array(users[..<2]))
         try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil))
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
         try world.workOff()
         let away = try world.ask.feedPosition()
         try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member))
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member)))
         #expect(try changed(world, for: users[1], since: away).map(\.hasLeft) == [false])
     }
 
@@ -75,10 +75,10 @@ import Testing
         try world.workOff()
         // The user's shard is applied first.
         let touch = FeedTouch(conversation: group, change: 2, head: 3, m: 0, leftSeq: 3)
-        try world.run(.touchFeed(user: users[1], touch: touch))
+        try world.run(.feed(.touchFeed(user: users[1], touch: touch)))
         let early = try world.ask.feedPosition()
         try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil))
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
         #expect(try changed(world, for: users[1], since: early).map(\.hasLeft) == [true])
     }
 
@@ -131,7 +131,7 @@ import Testing
         var world = World()
         func touch(_ change: UInt64) -> Command {
             let touch = FeedTouch(conversation: Make.conversation(1), change: change, head: 1, m: 1)
-            return .touchFeed(user: users[0], touch: touch)
+            return .feed(.touchFeed(user: users[0], touch: touch))
         }
         try world.run(touch(5))
         let before = world.rows
@@ -151,11 +151,11 @@ import Testing
         let group = try world.group(Array(users[..<2]))
         let early = try #require(try world.ask.feedWork(of: group))
         try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
-        try world.run(.clearWork(conversation: group, work: .feeds, change: early.change))
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member)))
+        try world.run(.feed(.clearWork(conversation: group, work: .feeds, change: early.change)))
         let late = try #require(try world.ask.feedWork(of: group))
         #expect(late.touches.map(\.user) == [users[2]])
-        try world.run(.clearWork(conversation: group, work: .feeds, change: late.change))
+        try world.run(.feed(.clearWork(conversation: group, work: .feeds, change: late.change)))
         #expect(try world.ask.feedWork(of: group) == nil)
     }
 
@@ -166,7 +166,7 @@ import Testing
         try world.workOff()
         let before = try world.ask.feedPosition()
         try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[2]], role: nil))
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[2]], role: nil)))
         try world.send("x", by: users[0], to: group)
         try world.workOff()
         let after = try world.ask.feedPosition()

@@ -1,4 +1,5 @@
 import Bytes
+import ChatEngine
 import ChatModel
 
 /// Random commands of the kinds that commit 9e9c359 knows. ``LevelTests`` holds a hash of what that
@@ -23,29 +24,29 @@ struct FirstReleaseCommands {
         let content = MessageContent(text: name, replyTo: number(4) == 0 ? seq : nil, media: media)
         switch number(18) {
         case 0:
-            return .createAccount(
+            return .user(.createAccount(
                 NewAccount(
                     user: user, name: "ann", displayName: name, credential: [1], device: device,
-                    deviceName: "phone"))
-        case 1...3: return .openDevice(user: user, device: device, name: name)
-        case 4: return .revokeDevice(user: user, device: device)
-        case 5: return .updateProfile(user: user, change: ProfileChange(displayName: name))
-        case 6: return .setLastSeen(user: user, atMs: number(2_000_000))
-        case 7: return .createDirect(conversation: id(4), by: user, peer: id(5))
+                    deviceName: "phone")))
+        case 1...3: return .user(.openDevice(user: user, device: device, name: name))
+        case 4: return .user(.revokeDevice(user: user, device: device))
+        case 5: return .user(.updateProfile(user: user, change: ProfileChange(displayName: name)))
+        case 6: return .user(.setLastSeen(user: user, atMs: number(2_000_000)))
+        case 7: return .conversation(.createDirect(conversation: id(4), by: user, peer: id(5)))
         case 8:
-            return .createGroup(
-                NewGroup(conversation: room, creator: user, members: [id(5), id(5)], title: name))
+            return .conversation(.createGroup(
+                NewGroup(conversation: room, creator: user, members: [id(5), id(5)], title: name)))
         case 9: return .message(in: id(6), peer: id(5), by: by, .send(content))
         case 10: return .message(in: room, peer: nil, by: by, .send(content))
         case 11: return .message(in: room, peer: nil, by: by, .edit(seq, content))
         case 12: return .message(in: room, peer: nil, by: by, .erase(seq))
         case 13...14:
             let role = Role(rawValue: UInt8(number(4)))
-            return .changeMembers(conversation: room, by: user, users: [id(5)], role: role)
-        case 15: return .setTitle(conversation: room, by: user, title: name)
+            return .conversation(.changeMembers(conversation: room, by: user, users: [id(5)], role: role))
+        case 15: return .conversation(.setTitle(conversation: room, by: user, title: name))
         case 16:
             let touch = FeedTouch(conversation: room, change: number(99), head: seq, m: number(2))
-            return .touchFeed(user: user, touch: touch)
+            return .feed(.touchFeed(user: user, touch: touch))
         default: return .mark(conversation: room, user: user, delivered: number(40), read: seq)
         }
     }

@@ -42,7 +42,7 @@ import Testing
         var world = World()
         world.level = .first
         let group = try live(&world)
-        try world.run(.setTitle(conversation: group, by: users[0], title: "birds"))
+        try world.run(.conversation(.setTitle(conversation: group, by: users[0], title: "birds")))
         try world.workOff()
         #expect(world.written == 12_108_459_542_936_066_621)
     }
@@ -161,12 +161,12 @@ import Testing
         let group = try world.group(users)
         func leave(_ user: UserID) throws {
             _ = try world.run(
-                .changeMembers(conversation: group, by: user, users: [user], role: nil))
+                .conversation(.changeMembers(conversation: group, by: user, users: [user], role: nil)))
         }
         try leave(users[1])
         world.level = .newest
         for title in ["canary", "sparrow"] {
-            _ = try world.run(.setTitle(conversation: group, by: users[0], title: title))
+            _ = try world.run(.conversation(.setTitle(conversation: group, by: users[0], title: title)))
             if title == "canary" { try leave(users[2]) }
         }
         func title(_ user: UserID) throws -> String? {

@@ -13,7 +13,7 @@ import Testing
         room = try world.group([ann])
         file = BlobRecord(
             blob: Make.blob(1), contentHash: [1], uploader: ann, type: "text/plain", size: 70)
-        try world.run(.registerBlob(file))
+        try world.run(.blob(.registerBlob(file)))
     }
 
     private var send: Command {
@@ -29,7 +29,7 @@ import Testing
         _ = try world.run([])
         guard var fate = try world.ask.verdicts(unsentMs: 60_000).first?.fate else { return nil }
         if fate.state == .due([]) { fate.state = .due([world.nowMs + 20_000]) }
-        #expect(try world.run(.setFate(file.blob, fate)) == .done)
+        #expect(try world.run(.blob(.setFate(file.blob, fate))) == .done)
         return fate.state
     }
 
@@ -43,7 +43,7 @@ import Testing
         #expect(try world.ask.usage(of: ann) == 70)
         #expect(try step(afterMs: 1) == .deleted)
         #expect(try world.ask.blob(file.blob) == nil && world.ask.usage(of: ann) == 0)
-        #expect(try world.run(.registerBlob(file)).code == .conflict)
+        #expect(try world.run(.blob(.registerBlob(file))).code == .conflict)
     }
 
     @Test("Beyond the limit of a pass, shown files are still kept and the others go in turns")
@@ -51,14 +51,14 @@ import Testing
         let blobs = (2...60).map(Make.blob)
         for (number, blob) in blobs.enumerated() {
             try world.run(
-                .registerBlob(
-                    BlobRecord(blob: blob, contentHash: [1], uploader: ann, type: "a/b", size: 1)))
+                .blob(.registerBlob(
+                    BlobRecord(blob: blob, contentHash: [1], uploader: ann, type: "a/b", size: 1))))
             if number < 30 {
                 try world.send(
                     "", by: ann, to: room, media: [MediaReference(blob: blob, name: "a")])
             }
         }
-        try world.run(.setFate(blobs[0], BlobFate(step: 1, .condemned)))
+        try world.run(.blob(.setFate(blobs[0], BlobFate(step: 1, .condemned))))
         world.nowMs += 60_000
         _ = try world.run([])
         for round in 0..<30 {
@@ -66,7 +66,7 @@ import Testing
             #expect(verdicts.count <= 8)
             for (blob, var fate) in verdicts {
                 if fate.state == .due([]) { fate.state = .due([world.nowMs]) }
-                try world.run(.setFate(blob, fate))
+                try world.run(.blob(.setFate(blob, fate)))
             }
         }
         #expect(try blobs.filter { try world.ask.fate($0)?.isKept == true } == Array(blobs[..<30]))
@@ -76,17 +76,17 @@ import Testing
     @Test("A group's picture is kept while the group shows it, and no longer")
     mutating func groupPicture() throws {
         let picture = GroupProfile(avatar: file.blob.description)
-        try world.run(.setGroupProfile(conversation: room, by: ann, picture))
-        try world.run(.setGroupProfile(conversation: room, by: ann, .init(description: "birds")))
+        try world.run(.conversation(.setGroupProfile(conversation: room, by: ann, picture)))
+        try world.run(.conversation(.setGroupProfile(conversation: room, by: ann, .init(description: "birds"))))
         #expect(try step(afterMs: 60_000) == nil)
-        try world.run(.setGroupProfile(conversation: room, by: ann, .init(avatar: "")))
+        try world.run(.conversation(.setGroupProfile(conversation: room, by: ann, .init(avatar: ""))))
         #expect(try step() == .condemned)
     }
 
     @Test("A file is condemned at once when its last message is erased")
     mutating func erased() throws {
         guard case .sent(let sent) = try world.run(send) else { throw Stop() }
-        try world.run(.retireBlob(file.blob))
+        try world.run(.blob(.retireBlob(file.blob)))
         #expect(try step() == nil)
         let author = Author(user: ann, cid: Make.cid(10))
         try world.run(.message(in: room, peer: nil, by: author, .erase(sent.seq)))
@@ -100,7 +100,7 @@ import Testing
         #expect(try world.run(.held(untilMs: world.nowMs - 1, send)) == .refused(.lookUpExpired))
         #expect(try world.run(.held(untilMs: world.nowMs, send)).code == nil)
         #expect(try step(afterMs: 30_000) == .kept(sinceMs: world.nowMs))
-        #expect(try world.run(.setFate(file.blob, BlobFate(step: 4, .deleted))).code == .conflict)
+        #expect(try world.run(.blob(.setFate(file.blob, BlobFate(step: 4, .deleted)))).code == .conflict)
         #expect(try step(afterMs: 600_000) == nil && world.ask.usage(of: ann) == 70)
     }
 
@@ -108,7 +108,7 @@ import Testing
     mutating func firstRelease() throws {
         world = World()
         world.level = .first
-        try world.run(.registerBlob(file))
+        try world.run(.blob(.registerBlob(file)))
         #expect(try world.ask.usage(of: ann) == 0 && world.ask.mayAttach(ann, file.blob))
         world.level = .newest
         #expect(try step(afterMs: 600_000) == .kept(sinceMs: world.nowMs))

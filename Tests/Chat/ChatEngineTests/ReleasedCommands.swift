@@ -14,6 +14,8 @@ struct ReleasedCommands {
         let stampMs: Milliseconds
         let bytes: [UInt8]
         let command: Command
+
+        var isMeta: Bool { command.terms.partitions.first == nil }
     }
 
     /// The meta shard and the only data shard of a node.
@@ -41,7 +43,7 @@ struct ReleasedCommands {
         /// Applies the lines of each shard as one batch.
         mutating func apply(_ lines: [Line], at level: ShardLevel) throws {
             for shard in engines.indices {
-                let own = lines.filter { $0.command.isMeta == (shard == 0) }
+                let own = lines.filter { $0.isMeta == (shard == 0) }
                 guard let last = own.last else { continue }
                 for line in own { try wait(for: line, at: level) }
                 _ = try apply(own.map(\.bytes), to: shard, stampMs: last.stampMs, level)
@@ -50,7 +52,7 @@ struct ReleasedCommands {
 
         /// Applies a line, and tells whether it wrote more than the time and the level.
         mutating func writesRows(for line: Line, at level: ShardLevel) throws -> Bool {
-            let shard = line.command.isMeta ? 0 : 1
+            let shard = line.isMeta ? 0 : 1
             try wait(for: line, at: level)
             _ = try apply([], to: shard, stampMs: line.stampMs, level)
             return try apply([line.bytes], to: shard, stampMs: line.stampMs, level)
@@ -187,6 +189,8 @@ extension Command {
         switch self {
         case .held: "held"
         case .withBots: "withBots"
+        case .user, .conversation, .feed, .blob, .cluster:
+            Self.names(of: self).dropFirst().joined(separator: ".")
         default: Self.names(of: self).joined(separator: ".")
         }
     }

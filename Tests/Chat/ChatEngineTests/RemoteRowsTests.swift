@@ -37,15 +37,15 @@ import Testing
             let split = Split(
                 parent: map.shard(of: slot), child: map.nextShard, slot: slot,
                 isByKind: slot.rawValue == 0)
-            try run(.split(.reserve, split))
-            while let (step, next) = try all.nextSplitStep() { try run(.split(step, next)) }
+            try run(.cluster(.split(.reserve, split)))
+            while let (step, next) = try all.nextSplitStep() { try run(.cluster(.split(step, next))) }
         }
         try #require(map.owners(of: .conversations) == [1, 3, 4])
-        for number in 1...4 as ClosedRange<UInt64> { try run(.createAccount(Make.account(number))) }
+        for number in 1...4 as ClosedRange<UInt64> { try run(.user(.createAccount(Make.account(number)))) }
         for group in groups {
             let new = NewGroup(
                 conversation: group, creator: users[0], members: Array(users[1...]), title: "t")
-            try run(.createGroup(new))
+            try run(.conversation(.createGroup(new)))
             for _ in 0...random.next() % 4 { try write(.send(text()), in: group) }
         }
     }
@@ -57,7 +57,7 @@ import Testing
 
     @discardableResult
     private func run(_ command: Command) throws -> CommandResult {
-        let shard = command.isMeta ? 0 : map.shard(of: command.slot)
+        let shard = map.shard(of: command)
         var engine = ChatEngine(shard: UInt16(shard))
         nowMs += 1
         let applied = try engine.apply(
@@ -186,7 +186,7 @@ import Testing
 
         // The user's own list has heard of none of the groups.
         try run(.people(.account(user, .delete(erasesMessages: false))))
-        let (chores, isPartial) = try ask { (try $0.chores(of: user), $0.hasMetSilence) }
-        #expect(isPartial && chores.map(\.slot) == others.map(\.slot))
+        let (chores, isPartial) = try ask { (try $0.chores.chores(of: user), $0.hasMetSilence) }
+        #expect(isPartial && chores.map(\.terms.partitions.first) == others.map(\.slot))
     }
 }

@@ -249,7 +249,7 @@ import Testing
         let key = KeySchema.head(group)
         let good = try #require(try world.rows.get(.conversations, key))
         world.rows.put(.conversations, key, [1, 9])
-        let command = Command.setTitle(conversation: group, by: users[0], title: "x")
+        let command = Command.conversation(.setTitle(conversation: group, by: users[0], title: "x"))
         #expect {
             try world.run(command)
         } throws: { error in

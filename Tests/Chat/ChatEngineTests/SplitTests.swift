@@ -18,7 +18,7 @@ import Testing
         @discardableResult
         mutating func run(_ command: Command, in shard: UInt32? = nil) throws -> CommandResult {
             var engine = ChatEngine(
-                shard: UInt16(shard ?? (command.isMeta ? 0 : map.shard(of: command.slot))), in: map)
+                shard: UInt16(shard ?? (map.shard(of: command))), in: map)
             let applied = try engine.apply(
                 CommandBatch(stampMs: nowMs, level: level, [command]),
                 view: OwnRows(rows, of: UInt32(engine.shard), in: map))
@@ -33,12 +33,12 @@ import Testing
             let split = Split(
                 parent: parent, child: map.nextShard, slot: slot,
                 isByKind: slot == map.slots(of: parent)?.lowerBound)
-            #expect(try run(.split(.reserve, split)) == .done)
+            #expect(try run(.cluster(.split(.reserve, split))) == .done)
         }
 
         mutating func step() throws -> Split.Step? {
             guard let (step, split) = try ask.nextSplitStep() else { return nil }
-            try #require(try run(.split(step, split)) == .done)
+            try #require(try run(.cluster(.split(step, split))) == .done)
             return step
         }
 
@@ -87,21 +87,21 @@ import Testing
         let (user, group) = (Make.user(2 + random.next() % 6), Make.conversation(number))
         let blob = Make.blob(number * 400)
         let commands: [Command] = [
-            .updateProfile(
+            .user(.updateProfile(
                 user: Make.user(number),
-                change: ProfileChange(displayName: "Name \(random.next() % 9)")),
-            .createGroup(
-                NewGroup(conversation: group, creator: owner, members: [user], title: "a b")),
-            .changeMembers(conversation: group, by: owner, users: [user], role: .member),
+                change: ProfileChange(displayName: "Name \(random.next() % 9)"))),
+            .conversation(.createGroup(
+                NewGroup(conversation: group, creator: owner, members: [user], title: "a b"))),
+            .conversation(.changeMembers(conversation: group, by: owner, users: [user], role: .member)),
             .retention(group, .exempt(random.next() % 2 == 0)),
             .program(.addWebhook(group, Make.user(900 + number), by: nil)),
             .people(
                 .relate(
                     pair: Make.conversation(100 + number), by: owner, peer: Make.user(1 + number),
                     .block(random.next() % 2 == 0))),
-            .registerBlob(
-                BlobRecord(blob: blob, contentHash: [], uploader: owner, type: "", size: number)),
-            .setFate(blob, BlobFate(step: 2, .deleted)),
+            .blob(.registerBlob(
+                BlobRecord(blob: blob, contentHash: [], uploader: owner, type: "", size: number))),
+            .blob(.setFate(blob, BlobFate(step: 2, .deleted))),
         ]
         return commands[Int(random.next() % UInt64(commands.count))]
     }
@@ -126,7 +126,7 @@ import Testing
     private func compare(splitAt slots: [Slot], _ seed: UInt64) throws -> ShardMap {
         var (plain, random) = (Rows(), SplitMix64(seed: seed))
         for number in 1...220 as ClosedRange<UInt64> {
-            try plain.run(.createAccount(Make.account(number, shownAs: "a b c d e f g h")))
+            try plain.run(.user(.createAccount(Make.account(number, shownAs: "a b c d e f g h"))))
         }
         var (split, moves, owner) = (plain, 0, Make.user(1))
         var positions: [(FeedPosition, FeedPosition)] = []
@@ -166,11 +166,11 @@ import Testing
     @Test("Questions about accounts need no shard of conversations, and the parent has none left")
     func accountsApart() throws {
         var (rows, ann) = (Rows(), Make.user(1))
-        try rows.run(.createAccount(Make.account(1)))
-        try rows.run(.updateProfile(user: ann, change: ProfileChange(displayName: "Ann")))
+        try rows.run(.user(.createAccount(Make.account(1))))
+        try rows.run(.user(.updateProfile(user: ann, change: ProfileChange(displayName: "Ann"))))
         try rows.split(at: 0)
         try rows.split(at: Slot.last.rawValue)
-        #expect(try rows.run(.createAccount(Make.account(2)), in: 1) == .refused(.slotMoved))
+        #expect(try rows.run(.user(.createAccount(Make.account(2))), in: 1) == .refused(.slotMoved))
         let accounts = ChatQueries(MetaAndShard(rows: rows, shard: 2), shards: rows.map)
         #expect(try accounts.accounts(Listing(query: "ann")).items.count == 1)
         #expect(try accounts.changedProfiles(since: 0, limit: 1) == [ann])
@@ -218,10 +218,10 @@ import Testing
     func behindSplit() throws {
         var rows = Rows()
         try rows.split(at: Make.user(1).slot.rawValue)
-        #expect(try rows.run(.createAccount(Make.account(1)), in: 1) == .refused(.slotMoved))
-        #expect(try rows.run(.createAccount(Make.account(1)), in: 2) == .done)
+        #expect(try rows.run(.user(.createAccount(Make.account(1))), in: 1) == .refused(.slotMoved))
+        #expect(try rows.run(.user(.createAccount(Make.account(1))), in: 2) == .done)
         let seen = [2, 1].map { LastSeenRow(user: Make.user($0), atMs: 5) }
-        #expect(try rows.run(.setLastSeenBatch(seen)).code == .conflict)
+        #expect(try rows.run(.user(.setLastSeenBatch(seen))).code == .conflict)
     }
 
     @Test("No shard writes the last seen of a user of its parent, child or sibling")
@@ -233,7 +233,7 @@ import Testing
         for pair in users.flatMap({ first in users.map { [first, $0] } }) {
             let owners = Set(pair.map { rows.map.shard(of: $0.slot) })
             let seen = pair.map { LastSeenRow(user: $0, atMs: 5) }
-            let result = try rows.run(.setLastSeenBatch(seen))
+            let result = try rows.run(.user(.setLastSeenBatch(seen)))
             #expect(owners.count == 1 ? result == .done : result.code == .conflict)
         }
     }
@@ -242,15 +242,15 @@ import Testing
     func strayedSteps() throws {
         var rows = Rows(level: .second)
         let split = Split(parent: 1, child: 2, slot: Slot(rawValue: 9))
-        #expect(try rows.run(.split(.reserve, split)) == .refused(.olderNodes))
+        #expect(try rows.run(.cluster(.split(.reserve, split))) == .refused(.olderNodes))
         rows.level = .third
         for step in [.reserve, .begin, .moveRows] as [Split.Step] {
-            #expect(try rows.run(.split(.finish, split)).code == .conflict)
-            #expect(try rows.run(.split(step, split)) == .done)
+            #expect(try rows.run(.cluster(.split(.finish, split))).code == .conflict)
+            #expect(try rows.run(.cluster(.split(step, split))) == .done)
         }
         #expect(try rows.step() == .finish)
         for step in Split.Step.allCases {
-            #expect(try rows.run(.split(step, split)).code == .conflict)
+            #expect(try rows.run(.cluster(.split(step, split))).code == .conflict)
         }
     }
 
@@ -272,8 +272,8 @@ import Testing
         var rows = Rows()
         let record = BlobRecord(
             blob: Make.blob(1), contentHash: [], uploader: Make.user(1), type: "", size: 1)
-        try rows.run(.registerBlob(record))
-        try rows.run(.setFate(record.blob, BlobFate(step: 2, .due([1]))))
+        try rows.run(.blob(.registerBlob(record)))
+        try rows.run(.blob(.setFate(record.blob, BlobFate(step: 2, .due([1])))))
         #expect(try rows.ask.verdicts(unsentMs: 0).map(\.fate.state) == [.deleted])
         try rows.split(at: 8_000)
         #expect(try rows.ask.verdicts(unsentMs: 0).map(\.fate.state) == [.due([])])

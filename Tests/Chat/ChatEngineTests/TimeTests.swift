@@ -217,16 +217,16 @@ import Testing
         let (user, device) = (users[0], Make.device(1))
         world.nowMs = 1_790_000_000_000 + 8_766 * Self.hour
         try world.run(
-            .createAccount(
+            .user(.createAccount(
                 NewAccount(
                     user: user, name: "ann", displayName: "", credential: [1], device: device,
-                    deviceName: "phone")))
-        try world.run(.setLastSeen(user: user, atMs: world.nowMs))
+                    deviceName: "phone"))))
+        try world.run(.user(.setLastSeen(user: user, atMs: world.nowMs)))
         world.nowMs = 1_790_000_000_000
-        try world.run(.setLastSeen(user: user, atMs: world.nowMs))
+        try world.run(.user(.setLastSeen(user: user, atMs: world.nowMs)))
         #expect(try world.ask.lastSeen(user, asker: user) == world.nowMs)
         #expect(try world.ask.isUseNews(user, device, nowMs: world.nowMs) == true)
-        try world.run(.useDevice(user: user, device: device))
+        try world.run(.user(.useDevice(user: user, device: device)))
         #expect(try world.ask.isUseNews(user, device, nowMs: world.nowMs) == false)
     }
 }

@@ -35,7 +35,7 @@ import Testing
         for group in groups {
             let new = NewGroup(
                 conversation: group, creator: users[0], members: Array(users[1...]), title: "t")
-            try apply([.createGroup(new)])
+            try apply([.conversation(.createGroup(new))])
         }
         for round in 0..<40 as Range<UInt64> {
             try apply(Self.commands(ofRound: round, groups: groups, users: users))
@@ -81,10 +81,10 @@ import Testing
             }
             commands.append(
                 .mark(conversation: group, user: users[5], delivered: .max, read: round))
-            commands.append(.clearWork(conversation: group, work: .feeds, change: round))
+            commands.append(.feed(.clearWork(conversation: group, work: .feeds, change: round)))
             let touch = FeedTouch(
                 conversation: group, change: round + 1, head: round, m: round)
-            commands.append(.touchFeed(user: users[1], touch: touch))
+            commands.append(.feed(.touchFeed(user: users[1], touch: touch)))
         }
         return commands
     }

@@ -85,10 +85,10 @@ struct World {
     mutating func group(_ users: [UserID], number: UInt64 = 1) throws -> ConversationID {
         let conversation = Make.conversation(number)
         try run(
-            .createGroup(
+            .conversation(.createGroup(
                 NewGroup(
                     conversation: conversation, creator: users[0],
-                    members: Array(users.dropFirst()), title: "group")))
+                    members: Array(users.dropFirst()), title: "group"))))
         return conversation
     }
 
@@ -97,7 +97,7 @@ struct World {
         _ user: UserID, _ peer: UserID, number: UInt64 = 2
     ) throws -> ConversationID {
         let conversation = Make.conversation(number)
-        try run(.createDirect(conversation: conversation, by: user, peer: peer))
+        try run(.conversation(.createDirect(conversation: conversation, by: user, peer: peer)))
         return conversation
     }
 
@@ -106,8 +106,8 @@ struct World {
         let all = Slot(rawValue: 0)...Slot(rawValue: 0x3FFF)
         while let conversation = try ask.conversationsWithWork(slots: all, limit: 1).first {
             let work = try #require(try ask.feedWork(of: conversation))
-            _ = try run(work.touches.map { .touchFeed(user: $0.user, touch: $0.touch) })
-            try run(.clearWork(conversation: conversation, work: .feeds, change: work.change))
+            _ = try run(work.touches.map { .feed(.touchFeed(user: $0.user, touch: $0.touch)) })
+            try run(.feed(.clearWork(conversation: conversation, work: .feeds, change: work.change)))
         }
     }
 

@@ -1,3 +1,4 @@
+import ChatEngine
 import ChatModel
 import Session
 import Simulation
@@ -66,8 +67,8 @@ import Testing
     func together() throws {
         let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 2)
         let room = try world.group(of: [], by: ann)
-        let rename = Command.updateProfile(user: ann.user, change: .init(displayName: "Anna"))
-        let addition = Command.createDirect(conversation: room, by: ann.user, peer: bob.user)
+        let rename = Command.user(.updateProfile(user: ann.user, change: .init(displayName: "Anna")))
+        let addition = Command.conversation(.createDirect(conversation: room, by: ann.user, peer: bob.user))
         func propose(_ commands: [Command]) -> ErrorCode? {
             let result: Result<Void, ServiceError>? = world.call { node, answer in
                 node.shards.propose(together: commands, orRefuse: answer) { _ in
@@ -86,7 +87,7 @@ import Testing
     func picture() throws {
         let (world, ann, _) = try SimulatedNode.withAnnAndBob(seed: 3)
         let blob = try world.upload([1, 2, 3], type: "image/png", by: ann).blob
-        let condemn = Command.setFate(blob, BlobFate(step: 2, .condemned))
+        let condemn = Command.blob(.setFate(blob, BlobFate(step: 2, .condemned)))
         #expect(world.call { $0.shards.propose(condemn, answer: $1) } == .success(.done))
         #expect(changePassword(of: ann, avatar: "\(blob)", in: world)?.code == .notFound)
         #expect(changePassword(of: ann, in: world) == nil)

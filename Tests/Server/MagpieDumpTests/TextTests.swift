@@ -30,9 +30,9 @@ import Testing
             device: DeviceID(high: 1, low: 1), deviceName: "\u{9B}2J\u{202E}")
         let commands: [Command] =
             [
-                .createAccount(account),
-                .createGroup(
-                    NewGroup(conversation: group, creator: anna, members: [], title: "Hut")),
+                .user(.createAccount(account)),
+                .conversation(.createGroup(
+                    NewGroup(conversation: group, creator: anna, members: [], title: "Hut"))),
             ]
             + changes.enumerated().map { number, change in
                 let author = Author(user: anna, cid: ClientMessageID(high: 1, low: UInt64(number)))
@@ -61,7 +61,7 @@ import Testing
         let content = KnownKeys.content(under: hash, cid: author.cid)
         return [
             .encryption(.addIdentity(anna, own)),
-            .createDirect(conversation: notes, by: anna, peer: anna),
+            .conversation(.createDirect(conversation: notes, by: anna, peer: anna)),
             .encryption(.beginKeyEpoch(record, hash: hash, keys: first.keys)),
             .message(in: notes, peer: nil, by: author, .send(content)),
             .encryption(.shareKeys(notes, by: anna, shared)),

@@ -44,9 +44,9 @@ enum FuzzRelay {
 
     static func upward(_ input: [UInt8]) -> FuzzTarget.Outcome {
         FuzzFormats.outcome {
-            let frame = try UpwardFrame.decode(input)
+            let frame = try UpwardFrame(unpacking: input)
             precondition(
-                (try? UpwardFrame.decode(frame.encoded())) == frame,
+                (try? UpwardFrame(unpacking: frame.encoded())) == frame,
                 "a frame is what it is written as")
         }
     }

@@ -55,11 +55,11 @@ enum FuzzTransfer {
     static func run(_ input: [UInt8]) -> FuzzTarget.Outcome {
         let bytes = Array(input.dropFirst())
         return switch (input.first ?? 0) % 6 {
-        case 0: check(bytes, BackupRequest.init(decoding:)) { $0.encoded() }
-        case 1: check(bytes, BackupAnswer.init(decoding:)) { $0.encoded() }
-        case 2: check(bytes, ImportRequest.init(decoding:)) { $0.encoded() }
-        case 3: check(bytes, ImportAnswer.init(decoding:)) { $0.encoded() }
-        case 4: check(bytes, BackupManifest.init(decoding:)) { $0.encoded() }
+        case 0: check(bytes, BackupRequest.init(unpacking:)) { $0.encoded() }
+        case 1: check(bytes, BackupAnswer.init(unpacking:)) { $0.encoded() }
+        case 2: check(bytes, ImportRequest.init(unpacking:)) { $0.encoded() }
+        case 3: check(bytes, ImportAnswer.init(unpacking:)) { $0.encoded() }
+        case 4: check(bytes, BackupManifest.init(unpacking:)) { $0.encoded() }
         default: check(bytes, decodeErasures, encode)
         }
     }

@@ -20,8 +20,8 @@ package enum Samples {
     /// take what they point to for lost.
     package static var commands: [Command] {
         chatCommands + peopleCommands + mediaCommands + pushCommands
-            + [.setGroupProfile(conversation: id(5), by: id(1), profile)] + keepingCommands
-            + encryptionCommands + [.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)])]
+            + [.conversation(.setGroupProfile(conversation: id(5), by: id(1), profile))] + keepingCommands
+            + encryptionCommands + [.user(.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)]))]
             + programCommands + catchingUpCommands.map(Command.people) + splitCommands
             + secondFactorCommands.map(Command.people) + threadCommands + secretCommands
     }
@@ -50,18 +50,18 @@ package enum Samples {
         (open.isOpen, imported.replyTo, imported.isInThread) = (true, id(7), true)
         return marks.map { .markPart(conversation: id(5), user: id(1), $0) } + [
             .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .send(reply)),
-            .setRule(conversation: id(5), by: id(1), .openPast), .imported(id(5), .open(open)),
+            .conversation(.setRule(conversation: id(5), by: id(1), .openPast)), .imported(id(5), .open(open)),
             .imported(id(5), .messages([imported])),
         ]
     }
 
     private static var splitCommands: [Command] {
         let steps: [Command] = Split.Step.allCases.map {
-            .split($0, Split(parent: 1, child: 2, slot: Slot(rawValue: 300)))
+            .cluster(.split($0, Split(parent: 1, child: 2, slot: Slot(rawValue: 300))))
         }
         let byKind = Split(parent: 1, child: 2, slot: Slot(rawValue: 0), isByKind: true)
         let ofAccounts = Split(parent: 2, child: 3, slot: Slot(rawValue: 300, of: .accounts))
-        return steps + [.split(.begin, byKind), .split(.begin, ofAccounts)]
+        return steps + [.cluster(.split(.begin, byKind)), .cluster(.split(.begin, ofAccounts))]
     }
 
     private static var programCommands: [Command] {
@@ -76,7 +76,7 @@ package enum Samples {
             .addWebhook(id(5), id(1), by: id(3)), .removeWebhook(id(5), id(1), by: nil),
             .moveCursor(id(5), id(1), 300),
         ]
-        let direct = Command.createDirect(conversation: id(5), by: id(3), peer: id(1))
+        let direct = Command.conversation(.createDirect(conversation: id(5), by: id(3), peer: id(1)))
         return commands.map(Command.program) + [direct.with(bots: [id(1)])]
     }
 
@@ -139,60 +139,60 @@ package enum Samples {
     private static let profile = GroupProfile(avatar: "", description: "hi")
 
     private static let chatCommands: [Command] = [
-        .createAccount(
+        .user(.createAccount(
             NewAccount(
                 user: id(1), name: "anna", displayName: "Anna", credential: [1, 2, 3],
-                device: id(2), deviceName: "phone")),
-        .openDevice(user: id(1), device: id(2), name: "web"),
-        .revokeDevice(user: id(1), device: id(2)),
-        .updateProfile(
+                device: id(2), deviceName: "phone"))),
+        .user(.openDevice(user: id(1), device: id(2), name: "web")),
+        .user(.revokeDevice(user: id(1), device: id(2))),
+        .user(.updateProfile(
             user: id(1),
             change: ProfileChange(
-                displayName: "A", avatar: "", credential: [9], isLastSeenVisible: false)),
-        .updateProfile(user: id(1), change: ProfileChange()),
-        .createDirect(conversation: id(5), by: id(1), peer: id(2)),
-        .createGroup(
-            NewGroup(conversation: id(5), creator: id(1), members: [id(2), id(3)], title: "Vögel")),
+                displayName: "A", avatar: "", credential: [9], isLastSeenVisible: false))),
+        .user(.updateProfile(user: id(1), change: ProfileChange())),
+        .conversation(.createDirect(conversation: id(5), by: id(1), peer: id(2))),
+        .conversation(.createGroup(
+            NewGroup(conversation: id(5), creator: id(1), members: [id(2), id(3)], title: "Vögel"))),
         .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .send(content)),
         .message(
             in: id(5), peer: id(2), by: Author(user: id(1), cid: id(6)),
             .send(MessageContent(text: "hi"))),
         .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .edit(300, content)),
         .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .erase(.max)),
-        .changeMembers(conversation: id(5), by: id(1), users: [id(2)], role: .admin),
-        .changeMembers(conversation: id(5), by: id(1), users: [id(2)], role: nil),
-        .setTitle(conversation: id(5), by: id(1), title: "new"),
+        .conversation(.changeMembers(conversation: id(5), by: id(1), users: [id(2)], role: .admin)),
+        .conversation(.changeMembers(conversation: id(5), by: id(1), users: [id(2)], role: nil)),
+        .conversation(.setTitle(conversation: id(5), by: id(1), title: "new")),
         .mark(conversation: id(5), user: id(1), delivered: 12, read: 11),
-        .touchFeed(
-            user: id(1), touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7)),
-        .touchFeed(
+        .feed(.touchFeed(
+            user: id(1), touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7))),
+        .feed(.touchFeed(
             user: id(1),
-            touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, leftSeq: 6)),
-        .touchFeed(
+            touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, leftSeq: 6))),
+        .feed(.touchFeed(
             user: id(1),
-            touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, isLarge: true)),
-        .clearWork(conversation: id(5), work: .feeds, change: 9),
-        .registerBlob(
+            touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, isLarge: true))),
+        .feed(.clearWork(conversation: id(5), work: .feeds, change: 9)),
+        .blob(.registerBlob(
             BlobRecord(
                 blob: id(3), contentHash: [UInt8](repeating: 0xAB, count: 32), uploader: id(1),
-                type: "image/png", size: 70, width: nil, height: 2)),
-        .setLastSeen(user: id(1), atMs: 1_760_000_000_000),
-        .setMap(
+                type: "image/png", size: 70, width: nil, height: 2))),
+        .user(.setLastSeen(user: id(1), atMs: 1_760_000_000_000)),
+        .cluster(.setMap(
             ClusterMap(
                 epoch: 300,
                 nodes: [
                     .init(number: 1, peerAddress: "a:1", url: "https://a"),
                     .init(number: 300, peerAddress: "c:1", url: "", isLeaving: true),
-                ])),
-        .setKey(ClusterKey(number: 300, bytes: (0...31).map { $0 })),
-        .setKey(
+                ]))),
+        .cluster(.setKey(ClusterKey(number: 300, bytes: (0...31).map { $0 }))),
+        .cluster(.setKey(
             ClusterKey(number: 2, bytes: Array(0...31))
-                .next(Array(32...63), signsOut: false, hasSecrets: true)),
-        .addDeviceSecret(user: id(1), device: id(2), hash: Array(0...15)),
-        .setNodeSettings(NodeSettings(node: 2, rules: PeopleRules(), values: ["a": ["b", "c"]])),
-        .useDevice(user: id(1), device: id(2)),
-        .setRule(conversation: id(5), by: id(1), .openHistory(true)),
-        .retireBlob(id(3)),
+                .next(Array(32...63), signsOut: false, hasSecrets: true))),
+        .user(.addDeviceSecret(user: id(1), device: id(2), hash: Array(0...15))),
+        .cluster(.setNodeSettings(NodeSettings(node: 2, rules: PeopleRules(), values: ["a": ["b", "c"]]))),
+        .user(.useDevice(user: id(1), device: id(2))),
+        .conversation(.setRule(conversation: id(5), by: id(1), .openHistory(true))),
+        .blob(.retireBlob(id(3))),
         .message(
             in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)),
             .annotate(300, .reaction("❤️", isRemoved: true))),

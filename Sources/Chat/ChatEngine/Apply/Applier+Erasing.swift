@@ -5,7 +5,7 @@ import LSMTree
 extension Applier {
     /// Erases the next messages of a deleted account. A command looks at a bounded part of the
     /// conversation, so that the shard's other work goes on in between.
-    mutating func eraseMessages(_ conversation: ConversationID, of user: UserID) throws {
+    func eraseMessages(_ conversation: ConversationID, of user: UserID) throws {
         guard var head = try rows.head(conversation) else { return }
         let key = KeySchema.erasedUpTo(conversation, user)
         var seq = try rows.row(.conversations, key, UInt64.self) ?? 0
@@ -21,7 +21,7 @@ extension Applier {
         rows.put(.conversations, key, seq == before ? head.seq : seq)
     }
 
-    mutating func erase(
+    func erase(
         _ stored: StoredEntry, _ message: Message, by user: UserID, cid: ClientMessageID?,
         _ head: inout HeadRow
     ) throws -> Entry {

@@ -7,7 +7,7 @@ extension Applier {
     static var pinsMax: Int { 100 }
 
     /// Does to messages what somebody asks for, once: a repeat gets the first answer.
-    mutating func change(
+    func change(
         _ conversation: ConversationID, peer: UserID?, by author: Author, _ change: MessageChange
     ) throws -> CommandResult {
         let digest = SendDigest(conversation, author, change, scratch: &scratch)
@@ -33,7 +33,7 @@ extension Applier {
         return .sent(sent)
     }
 
-    private mutating func send(
+    private func send(
         _ conversation: ConversationID, peer: UserID?, by author: Author, _ content: MessageContent
     ) throws -> Entry {
         let isNew = try peer != nil && rows.hot(conversation) == nil
@@ -41,23 +41,25 @@ extension Applier {
             if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
                 throw refusal
             }
-            try check(content, under: nil)
+            try EncryptionRules(self).check(content, under: nil)
             try check(content, answering: Stretches())
             if content.isInThread { throw ServiceError.noThread }
-            try openDirect(conversation, by: author.user, peer: peer)
+            try ConversationRules(self).openDirect(conversation, by: author.user, peer: peer)
         }
         var (head, member) = try access(conversation, author.user)
         try admitWriter(author.user, member, in: conversation, head)
         var message = Message(content: content, revision: head.seq + 1)
         if !isNew {
-            try check(content, under: head.keyEpoch)
+            try EncryptionRules(self).check(content, under: head.keyEpoch)
             if content.isOnlyText {
                 try check(content, answering: nil)
             } else {
                 try link(&message, in: conversation, member.stretches(upTo: head.seq))
             }
         }
-        if !member.hasTakenPart { takePart(author.user, member, in: conversation, head) }
+        if !member.hasTakenPart {
+            RelationRules(self).takePart(author.user, member, in: conversation, head)
+        }
         var marks = try self.marks(conversation, author.user, member)
         let audience = try audience(conversation)
         let entry = append(
@@ -77,7 +79,8 @@ extension Applier {
                 try markMention(at: seq, of: author.user, member, in: conversation, head)
             }
         }
-        let newcomers = head.m == 1 ? listedByFirstMessage(head, audience) : []
+        let newcomers =
+            head.m == 1 ? ConversationRules(self).listedByFirstMessage(head, audience) : []
         noteChange(conversation, &head, cameOrWent: newcomers)
         return entry
     }
@@ -130,7 +133,7 @@ extension Applier {
     }
 
     /// An edit gives a message new text and mentions. All else stands.
-    private mutating func edit(
+    private func edit(
         _ conversation: ConversationID, by author: Author, target: EntrySequence,
         _ content: MessageContent
     ) throws -> Entry {
@@ -140,7 +143,7 @@ extension Applier {
         guard stored.entry.from == author.user else {
             throw ServiceError(.permissionDenied, "only the sender edits a message")
         }
-        try check(content, under: head.keyEpoch)
+        try EncryptionRules(self).check(content, under: head.keyEpoch)
         // Otherwise a message that the server has read would look as if it had not.
         guard !content.isEncrypted || message.content.isEncrypted else {
             throw ServiceError(.permissionDenied, "a message from before encryption is not edited")
@@ -156,7 +159,7 @@ extension Applier {
 
     /// Gives a message other content, and appends the entry that tells of it. Those who have left
     /// cannot read that entry, and so no longer see the message.
-    mutating func rewrite(
+    func rewrite(
         _ stored: StoredEntry, _ before: Message, to edited: MessageContent, atMs: Milliseconds?,
         cid: ClientMessageID?, _ head: inout HeadRow
     ) throws -> Entry {
@@ -186,7 +189,7 @@ extension Applier {
     }
 
     /// Nil when the asker has left, and so may not read the entry that tells of it.
-    private mutating func erase(
+    private func erase(
         _ conversation: ConversationID, by author: Author, target: EntrySequence
     ) throws -> Entry? {
         var (head, member) = try presentOrFormer(author.user, in: conversation)
@@ -215,7 +218,7 @@ extension Applier {
     }
 
     /// Nil when there is nothing to change.
-    private mutating func annotate(
+    private func annotate(
         _ conversation: ConversationID, by author: Author, target: EntrySequence,
         _ annotation: Annotation
     ) throws -> Entry? {

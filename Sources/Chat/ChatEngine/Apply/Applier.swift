@@ -2,10 +2,10 @@ import Bytes
 import ChatModel
 import LSMTree
 
-/// The work of one batch: rows being written, events so far, the time.
+/// What the rules of one batch share: the rows being written, the events so far, and the time.
 ///
-/// Each command checks everything before it writes anything, so that a refusal leaves no trace.
-struct Applier {
+/// Its extensions hold the rules of messages and marks. Each other feature has its own ``Rules``.
+final class Applier {
     let rows: RowTransaction
     let shard: UInt16
     let limits: Limits
@@ -54,11 +54,13 @@ struct Applier {
         self.audiences = audiences
     }
 
-    mutating func apply(_ command: Command) throws -> CommandResult {
+    /// Carries out a command, or refuses it.
+    func apply(_ command: Command) throws -> CommandResult {
         let (revision, told) = (rows.revision, events.count)
+        var visitor = CommandVisitor(applyingBy: self)
         do {
-            if !splits.splits.isEmpty, !command.isMeta { try admit(command.slot) }
-            return try perform(command)
+            try command.define(&visitor)
+            return visitor.result
         } catch let refusal as ServiceError {
             precondition(
                 rows.revision == revision && events.count == told,
@@ -67,63 +69,16 @@ struct Applier {
         }
     }
 
-    mutating func perform(_ command: Command) throws -> CommandResult {
-        guard level == .newest || command.level <= level else { throw ServiceError.olderNodes }
-        return switch command {
-        case .createAccount(let account): try createAccount(account)
-        case .openDevice(let user, let device, let name):
-            try openDevice(user, device, name: name)
-        case .useDevice(let user, let device): try useDevice(user, device)
-        case .addDeviceSecret(let user, let device, let hash):
-            try addDeviceSecret(user, device, hash: hash)
-        case .revokeDevice(let user, let device): try revokeDevice(user, device)
-        case .updateProfile(let user, let change): try updateProfile(user, change)
-        case .createDirect(let conversation, let by, let peer):
-            try createDirect(conversation, by: by, peer: peer)
-        case .createGroup(let group): try createGroup(group)
-        case .message(let conversation, let peer, let by, let change):
-            try self.change(conversation, peer: peer, by: by, change)
-        case .changeMembers(let conversation, let by, let users, let role):
-            try changeMembers(conversation, by: by, users: users, role: role)
-        case .setTitle(let conversation, let by, let title):
-            try setTitle(conversation, by: by, title: title)
-        case .setGroupProfile(let conversation, let by, let change):
-            try setGroupProfile(conversation, by: by, change)
-        case .setRule(let conversation, let by, let rule): try setRule(conversation, by: by, rule)
-        case .mark(let conversation, let user, let delivered, let read):
-            try mark(conversation, user, delivered: delivered, read: read)
-        case .markPart(let conversation, let user, let change): try mark(conversation, user, change)
-        case .touchFeed(let user, let touch): try touchFeed(user, touch)
-        case .clearWork(let conversation, let work, let change):
-            try clearWork(conversation, work, change: change)
-        case .registerBlob(let blob): try registerBlob(blob)
-        case .retireBlob(let blob): try retireBlob(blob)
-        case .setFate(let blob, let fate): try setFate(blob, fate)
-        case .held(let untilMs, let command): try perform(command, untilMs: untilMs)
-        case .setLastSeen(let user, let atMs): try setLastSeen(user, atMs: atMs)
-        case .setLastSeenBatch(let batch): try setLastSeen(batch)
-        case .setMap(let map): try setMap(map)
-        case .setKey(let key): try setKey(key)
-        case .setNodeSettings(let settings): try setNodeSettings(settings)
-        case .split(let step, let split): try perform(step, of: split)
-        case .people(let command): try perform(command)
-        case .push(let command): try perform(command)
-        case .encryption(let command): try perform(command)
-        case .program(let command): try perform(command)
-        case .withBots(let bots, let command): try perform(command, withBots: bots)
-        case .retention(let conversation, let change): try perform(change, in: conversation)
-        case .imported(let conversation, let change): try perform(change, in: conversation)
+    /// Refuses a command that this shard must not take now, whatever its rule says.
+    func admit(_ terms: CommandTerms) throws {
+        if !splits.splits.isEmpty, let slot = terms.partitions.first {
+            try SplitRules(self).admit(slot)
         }
-    }
-
-    private mutating func perform(
-        _ command: Command, untilMs: Milliseconds
-    ) throws -> CommandResult {
+        guard terms.level <= level else { throw ServiceError.olderNodes }
         #if PlantedBugs
-            if PlantedBug.lateSend.isOn { return try perform(command) }
+            if PlantedBug.lateSend.isOn { return }
         #endif
-        guard innerMs <= untilMs else { throw ServiceError.lookUpExpired }
-        return try perform(command)
+        guard innerMs <= terms.untilMs else { throw ServiceError.lookUpExpired }
     }
 
     /// The conversation and the asker's place in it; strangers learn nothing.
@@ -144,7 +99,7 @@ struct Applier {
     }
 
     /// Those who hear of the conversation now.
-    mutating func audience(_ conversation: ConversationID) throws -> Audience {
+    func audience(_ conversation: ConversationID) throws -> Audience {
         if let cached = audiences.get(conversation) { return cached }
         let audience = try rows.audience(conversation)
         audiences.set(conversation, audience)
@@ -154,7 +109,7 @@ struct Applier {
     /// Adds an entry after the head; `head` is the caller's to write. The rows get `stored` where
     /// that differs from what is told.
     @discardableResult
-    mutating func append(
+    func append(
         _ body: EntryBody, from user: UserID, cid: ClientMessageID? = nil,
         to conversation: ConversationID, _ head: inout HeadRow, hears audience: Audience,
         previous: EntrySequence = 0, storing stored: EntryBody? = nil
@@ -182,7 +137,7 @@ struct Applier {
     /// The turn to write into a row that feeds look at. Whatever changes a conversation or a
     /// user's list must name it here, or a ``ListCache`` would pass over it.
     @discardableResult
-    mutating func takeTurn<Kind>(for id: Identifier<Kind>) -> Turn {
+    func takeTurn<Kind>(for id: Identifier<Kind>) -> Turn {
         if !old.writesFeeds {
             turn = lastTurn + 1
             turned.append(RecentTurns.Key(id))
@@ -192,7 +147,7 @@ struct Applier {
 
     /// Notes a change that one user's feed must show although the head does not tell them. Their
     /// list cannot stand in: a node may apply its shard before this one.
-    mutating func noteOwnChange(_ conversation: ConversationID, _ user: UserID) throws {
+    func noteOwnChange(_ conversation: ConversationID, _ user: UserID) throws {
         guard !old.writesFeeds, let member = try rows.anyMember(conversation, user) else {
             return
         }
@@ -205,7 +160,7 @@ struct Applier {
     /// must hear that they came or went. Of a quiet change only these hear.
     ///
     /// - Parameter before: the head before a change of the members.
-    mutating func noteChange(
+    func noteChange(
         _ conversation: ConversationID, _ head: inout HeadRow, from before: HeadRow? = nil,
         cameOrWent users: [UserID] = [], isQuiet: Bool = false
     ) {
@@ -221,5 +176,24 @@ struct Applier {
             takeTurn(for: user)
         }
         if isForAll || !users.isEmpty { events.append(.unlisted(conversation)) }
+    }
+
+    func set(_ key: [UInt8], _ isThere: Bool) {
+        if isThere { rows.put(.meta, key, []) } else { rows.delete(.meta, key) }
+    }
+
+    /// Names of people, groups, devices and files.
+    func checkName(_ name: String, _ field: String) throws {
+        let bytesMax = old.hasShortNames ? 256 : limits.nameBytes
+        if name.utf8.count > bytesMax {
+            throw ServiceError(.invalidArgument, "\(field): more than \(bytesMax) bytes")
+        }
+    }
+
+    func profile(_ user: UserID) throws -> ProfileRow {
+        guard let row: ProfileRow = try rows.row(.accounts, KeySchema.profile(user)) else {
+            throw ServiceError(.notFound, "no such user")
+        }
+        return row
     }
 }

@@ -64,7 +64,7 @@ package struct ChatEngine {
         var stamp = last.after(batch)
         guard stamp.level <= newest else { throw LaterRelease() }
         if stamp != last { rows.put(.meta, stampKey, stamp) }
-        var applier = Applier(
+        let applier = Applier(
             rows: rows, shard: shard, limits: limits, stamp: stamp, audiences: audiences)
         applier.splits = try splits ?? rows.splits(of: shard)
         (applier.accountSlots, applier.isOnlyCopy) = (accountSlots, isOnlyCopy)

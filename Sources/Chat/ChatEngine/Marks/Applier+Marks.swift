@@ -3,9 +3,9 @@ import LSMTree
 
 /// A member's marks: on the conversation, in its threads and on single mentions.
 extension Applier {
-    mutating func mark(
+    func mark(
         _ conversation: ConversationID, _ user: UserID, _ change: MarkChange
-    ) throws -> CommandResult {
+    ) throws {
         let (head, member) = try access(conversation, user)
         switch change {
         case .conversation(let delivered, let read):
@@ -28,14 +28,13 @@ extension Applier {
             try noteMarks(of: user, member, in: conversation, head)
         case .mention(let seq): try markMention(at: seq, of: user, member, in: conversation, head)
         }
-        return .done
     }
 
     /// Moves marks: merged by max, clamped to the head, read raises delivered.
-    mutating func mark(
+    func mark(
         _ conversation: ConversationID, _ user: UserID, delivered: EntrySequence,
         read: EntrySequence, keepsThreads: Bool = false
-    ) throws -> CommandResult {
+    ) throws {
         var (head, member) = try access(conversation, user)
         let before = try marks(conversation, user, member)
         var after = before
@@ -63,7 +62,7 @@ extension Applier {
                 }
             }
         }
-        if after == before { return .done }
+        if after == before { return }
         let isShared = head.isSmall(limits) && member.program == nil
         let audience = isShared ? try audience(conversation) : nil
         if !isShared { after.turn = takeTurn(for: conversation) }
@@ -76,11 +75,10 @@ extension Applier {
         if before.threads != nil, threadsRead > before.threadsRead {
             try noteMarks(of: user, member, in: conversation, head)
         }
-        return .done
     }
 
     /// A mention that was seen or answered no longer counts, whatever else is unread.
-    mutating func markMention(
+    func markMention(
         at seq: EntrySequence, of user: UserID, _ member: MemberRow,
         in conversation: ConversationID,
         _ head: HeadRow
@@ -97,7 +95,7 @@ extension Applier {
 
     /// Tells the member's devices, by their own settings, that their threads or mentions have other
     /// marks. Those settings reach sockets, resumes and relays already.
-    private mutating func noteMarks(
+    private func noteMarks(
         of user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
     ) throws {
         var marks = try marks(conversation, user, member)

@@ -62,7 +62,7 @@ struct ConversationMending {
         return result
     }
 
-    private func change(_ body: (inout Applier) throws -> Void) throws {
+    private func change(_ body: (Applier) throws -> Void) throws {
         try rows.change(rows.shard(of: id), body)
     }
 

@@ -120,7 +120,7 @@ final class Enforcement {
 
     func keep(
         _ kind: String?, about subject: String, _ reason: Reason, in shard: UInt32,
-        _ change: (inout Applier) throws -> Void
+        _ change: (Applier) throws -> Void
     ) throws {
         if reason == .erasure, !wishes.isErasing { return }
         var isKept = reason != .access || !wishes.isReopening

@@ -20,7 +20,7 @@ package struct OfflineRows {
     package mutating func settleShards() throws {
         shards = try shards.read(in: tree.snapshot())
         while let (step, split) = try queries.nextSplitStep(), step != .begin {
-            try change(split.parent) { _ = try $0.perform(step, of: split) }
+            try change(split.parent) { _ = try SplitRules($0).perform(step, of: split) }
             shards = try shards.read(in: tree.snapshot())
         }
     }
@@ -30,7 +30,7 @@ package struct OfflineRows {
         var split = finished
         split.turn = 0
         func perform(_ step: Split.Step) throws {
-            try change(split.parent) { _ = try $0.perform(step, of: split) }
+            try change(split.parent) { _ = try SplitRules($0).perform(step, of: split) }
         }
         try perform(.begin)
         while try tree.snapshot().splits(of: UInt16(split.parent)).cursor != nil {
@@ -107,14 +107,14 @@ package struct OfflineRows {
     package func register(_ record: BlobRecord) throws {
         try change(shard(of: record.blob)) {
             $0.rows.delete(.media, KeySchema.fate(record.blob))
-            _ = try $0.registerBlob(record)
+            try BlobRules($0).registerBlob(record)
         }
     }
 
     /// Deletes the record of a file. No send is under way that could still show it.
     package func delete(_ blob: BlobID) throws {
         let step = try queries.fate(blob)?.step ?? 0
-        try apply(.setFate(blob, BlobFate(step: step + 1, .deleted)))
+        try apply(.blob(.setFate(blob, BlobFate(step: step + 1, .deleted))))
     }
 
     /// Applies the encoded batches of a shard's log, as the node would have.
@@ -155,9 +155,9 @@ package struct OfflineRows {
             let batch = try CommandBatch(decoding: bytes)
             try batch.commands.visit { encoded in
                 let command = try CommandCodec.decode(encoded)
-                if case .split = command { return }
+                if case .cluster(.split) = command { return }
                 let single = CommandBatch(stampMs: batch.stampMs, level: batch.level, [command])
-                try replay([single.encoded()], of: shard(of: command))
+                try replay([single.encoded()], of: shards.shard(of: command))
             }
         }
     }
@@ -165,16 +165,14 @@ package struct OfflineRows {
     /// Has the cluster sign with a new key, so that everybody signs in again.
     package func replaceKey(with bytes: [UInt8]) throws {
         let key = try queries.clusterKey() ?? ClusterKey(number: 0, bytes: [])
-        try apply(.setKey(key.next(bytes, signsOut: true, hasSecrets: level().keepsDeviceSecrets)))
+        try apply(
+            .cluster(
+                .setKey(key.next(bytes, signsOut: true, hasSecrets: level().keepsDeviceSecrets))))
     }
 
     /// Carries a command out; one that is refused changes nothing.
     package func apply(_ command: Command) throws {
-        try change(shard(of: command)) { _ = try $0.apply(command) }
-    }
-
-    private func shard(of command: Command) -> UInt32 {
-        command.isMeta ? ShardMap.meta : shards.shard(of: command.slot)
+        try change(shards.shard(of: command)) { _ = try $0.apply(command) }
     }
 
     /// The options of `placement set` that ``forgetCluster()`` undoes, if data was spread.
@@ -243,13 +241,13 @@ package struct OfflineRows {
         return stamp.after(CommandBatch(stampMs: stamp.ms, level: try level(), []))
     }
 
-    func change(_ shard: UInt32, _ body: (inout Applier) throws -> Void) throws {
+    func change(_ shard: UInt32, _ body: (Applier) throws -> Void) throws {
         let rows = RowTransaction(over: tree.snapshot())
-        var applier = Applier(
+        let applier = Applier(
             rows: rows, shard: UInt16(shard), limits: Limits(), stamp: try stamp(of: shard),
             audiences: ConversationCache(budget: 1) { _ in 1 })
         applier.splits = try rows.splits(of: UInt16(shard))
-        try body(&applier)
+        try body(applier)
         tree.apply(rows.batch())
     }
 

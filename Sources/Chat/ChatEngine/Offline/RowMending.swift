@@ -300,7 +300,7 @@ extension Applier {
         if account.program == .bot, !account.isDeleted, let name = try? profile(user).name {
             let settings = try rows.botSettings(user) ?? BotSettings()
             rows.put(.accounts, KeySchema.botSettings(user), settings)
-            set(botKey(user, name: name), true)
+            set(ProgramRules(self).botKey(user, name: name), true)
         }
         if let dueMs = account.choreDueMs {
             set(ShardTable.chores.key(at: dueMs, user.bytes, in: shard), true)

@@ -5,7 +5,7 @@ import LSMTree
 extension Applier {
     /// Indexes messages of earlier levels for those who have not read them. It reads each message
     /// anew, so it may come late or twice.
-    mutating func indexEarlier(_ seqs: [EntrySequence], in conversation: ConversationID) throws {
+    func indexEarlier(_ seqs: [EntrySequence], in conversation: ConversationID) throws {
         guard let head = try rows.head(conversation) else { return }
         var users: Set<UserID> = []
         for seq in seqs {

@@ -1,51 +1,41 @@
 import ChatModel
 
-extension Command {
-    /// The level from which apply takes the command. Below it, the command is refused and writes
-    /// no row. A wrapped command is checked when its turn comes.
-    var level: ShardLevel {
-        if needsNewRules { return .newest }
-        return switch self {
-        case .message(_, _, _, let change): change.level
-        case .people(let command): command.level
-        case .markPart, .setRule(_, _, .openPast): .previous
-        case .imported(_, .open(let conversation)) where conversation.isOpen: .previous
-        case .imported(_, .messages(let all)) where all.contains(where: \.isInThread): .previous
-        case .setMap(let map): map.hasJoins ? .previous : map.layout == nil ? .first : .third
-        case .split, .program, .withBots, .encryption, .setLastSeenBatch,
-            .retention(_, .indexImports), .retention(_, .expireImports):
-            .third
-        case .useDevice, .retireBlob, .setFate, .setKey, .setRule, .setGroupProfile, .push,
-            .retention, .imported:
-            .second
-        default: .first
-        }
-    }
-}
+// Some commands are older than a part of what they can carry. These are the first levels that take
+// them with what they carry.
 
 extension MessageChange {
-    fileprivate var level: ShardLevel {
+    var level: UInt8 {
         switch self {
-        case .send(let content) where content.isInThread: .previous
-        case .annotate: .second
-        default: content?.isEncrypted == true ? .third : .first
+        case .send(let content) where content.isInThread: 4
+        case .send(let content), .edit(_, let content): content.isEncrypted ? 3 : 1
+        case .erase: 1
+        case .annotate: 2
         }
     }
 }
 
-extension PeopleCommand {
-    fileprivate var level: ShardLevel {
+extension ImportChange {
+    var level: UInt8 {
         switch self {
-        case .secondFactor, .server(.requireSecondFactor), .account(_, .setEncryptionOffered):
-            .previous
-        case .setOwn(_, _, let change?):
-            change.unreadFrom != nil ? .previous : change.isSorting ? .third : .second
-        case .server(.report(_, let report)): report.copy == nil ? .second : .third
-        case .leave, .nameOwner, .eraseReported, .indexMentions, .moveMentionCursor, .delete,
-            .purge, .server(.expireReportCopies), .server(.requireInvitation),
-            .server(.delayRetention):
-            .third
-        default: .second
+        case .open(let conversation): conversation.isOpen ? 4 : 2
+        case .messages(let messages): messages.contains(where: \.isInThread) ? 4 : 2
         }
     }
+}
+
+extension RetentionChange {
+    var level: UInt8 {
+        switch self {
+        case .choose, .exempt, .expire, .chooseUnder: 2
+        case .indexImports, .expireImports: 3
+        }
+    }
+}
+
+extension OwnSettings {
+    var level: UInt8 { unreadFrom != nil ? 4 : isSorting ? 3 : 2 }
+}
+
+extension ClusterMap {
+    var level: UInt8 { hasJoins ? 4 : layout == nil ? 1 : 3 }
 }

@@ -45,7 +45,7 @@ extension ChatQueries {
         if account.sparesPrograms { return commands }
         for found in isOusted ? try bots(knownTo: user) : [] {
             let bot = found.bot.user.id
-            commands += found.devices.map { Command.revokeDevice(user: bot, device: $0) }
+            commands += found.devices.map { Command.user(.revokeDevice(user: bot, device: $0)) }
             if found.url != nil {
                 commands.append(.program(.changeBot(bot, BotChange(eventsURL: ""))))
             }

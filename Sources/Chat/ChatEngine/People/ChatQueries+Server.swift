@@ -18,7 +18,7 @@ extension ChatQueries {
 
     /// Throws if apply would refuse one of the changes for adding a default group too many.
     package func checkRoom(for changes: [ServerChange]) throws {
-        try Applier.checkRoom(among: defaultGroups(), for: changes)
+        try ServerRules.checkRoom(among: defaultGroups(), for: changes)
     }
 
     /// The account of an imported author, or of a person at the provider who has signed in before.

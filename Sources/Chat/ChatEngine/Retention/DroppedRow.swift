@@ -103,7 +103,7 @@ extension RowView {
     }
 }
 
-extension Applier {
+extension RetentionRules {
     /// Replaces the entries of one ``DroppedRow`` by it. All their messages must be erased.
     func drop(_ seqs: ClosedRange<EntrySequence>, of conversation: ConversationID) throws {
         var row = DroppedRow()
@@ -124,7 +124,7 @@ extension Applier {
         // A mark that moves subtracts the own messages that it passes, and would not find these.
         for (user, own) in sent.sorted(by: { $0.key < $1.key }) {
             guard let member = try rows.anyMember(conversation, user) else { continue }
-            var marks = try marks(conversation, user, member)
+            var marks = try applier.marks(conversation, user, member)
             let unread = own.filter { $0.seq > marks.read }
             let count = min(marks.own, UInt64(unread.count))
             if count == 0 { continue }

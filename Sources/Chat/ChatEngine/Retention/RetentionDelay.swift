@@ -28,7 +28,7 @@ extension RowView {
     }
 }
 
-extension Applier {
+extension RetentionRules {
     /// Replaces the operator's policy. A change within the delay of another starts from what is
     /// enforced, so that correcting a slip does not carry the slip out.
     ///

@@ -1,5 +1,7 @@
+package import Bytes
+
 /// A switch that the owners of a group set.
-package enum GroupRule: Equatable, Sendable {
+package enum GroupRule: Equatable, Portable {
     /// Newcomers read what is said from now on.
     case openHistory(Bool)
     /// Everyone but guests can find, read and join the group.
@@ -28,4 +30,11 @@ package enum GroupRule: Equatable, Sendable {
         default: return nil
         }
     }
+
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        guard let rule = Self(byte: try reader.readByte()) else { throw reader.unknown("rule") }
+        self = rule
+    }
+
+    package func write(to writer: inout ByteWriter) { writer.write(byte) }
 }

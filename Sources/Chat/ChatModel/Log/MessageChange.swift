@@ -20,15 +20,6 @@ package enum MessageChange: Equatable, Sendable {
         }
     }
 
-    /// Whether it adds to what is stored, so that a nearly full disk refuses it.
-    package var isAddition: Bool {
-        switch self {
-        case .send, .edit: true
-        case .erase: false
-        case .annotate(_, let annotation): !annotation.isRemoved
-        }
-    }
-
     /// The same change with other content.
     package func with(_ content: MessageContent) -> MessageChange {
         switch self {
@@ -43,8 +34,8 @@ package enum MessageChange: Equatable, Sendable {
 extension MessageChange {
     static let sendKind: UInt8 = 7
 
-    /// The kind of its command; ``CommandCodec`` has the other kinds.
-    var kind: UInt8 {
+    /// The kind of its command.
+    package var kind: UInt8 {
         switch self {
         case .send: Self.sendKind
         case .edit: 8
@@ -53,7 +44,7 @@ extension MessageChange {
         }
     }
 
-    init(kind: UInt8, from reader: inout ByteReader) throws(DecodeError) {
+    package init(kind: UInt8, from reader: inout ByteReader) throws(DecodeError) {
         switch kind {
         case Self.sendKind: self = .send(try MessageContent(from: &reader))
         case 8: self = .edit(try reader.readVarint(), try MessageContent(from: &reader))
@@ -63,7 +54,15 @@ extension MessageChange {
         }
     }
 
-    func write(to writer: inout ByteWriter) {
+    /// Appends all of its command behind the kind and the version.
+    package func write(
+        in conversation: ConversationID, peer: UserID?, by author: Author,
+        to writer: inout ByteWriter
+    ) {
+        writer.write(id: conversation)
+        if case .send = self { writer.write(optionalID: peer) }
+        writer.write(id: author.user)
+        writer.write(id: author.cid)
         writeTarget(to: &writer)
         content?.write(to: &writer)
     }
@@ -106,7 +105,7 @@ package enum Annotation: Equatable, Portable {
     /// For all members, whoever set it.
     case pin(isRemoved: Bool)
 
-    var isRemoved: Bool {
+    package var isRemoved: Bool {
         switch self {
         case .reaction(_, let isRemoved), .pin(let isRemoved): isRemoved
         }

@@ -63,7 +63,7 @@ package struct MessageContent: Equatable, Sendable {
     }
 
     /// What ``write(to:)`` appends.
-    var byteCount: Int { bytes.count }
+    package var byteCount: Int { bytes.count }
 
     /// Appends the content as commands and rows hold it.
     package func write(to writer: inout ByteWriter) { writer.write(raw: bytes) }

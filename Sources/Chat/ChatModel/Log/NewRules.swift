@@ -20,19 +20,3 @@ extension ShardLevel {
     /// A formation names the level that all first nodes knew.
     package var isToldInFormation: Bool { isNewest }
 }
-
-extension Command {
-    /// Whether a node of the last release could not read it. Below ``ShardLevel/newest`` no node
-    /// proposes it, and apply refuses it.
-    package var needsNewRules: Bool {
-        switch self {
-        case .addDeviceSecret, .setNodeSettings, .program(.asked),
-            .people(.server(.showInvitations)), .people(.account(_, .setRestricted)),
-            .people(.account(_, .sparingPrograms)):
-            true
-        case .setKey(let key): key.sessions != nil
-        case .people(.admit(_, let account)): account.restriction != .undecided
-        default: false
-        }
-    }
-}

@@ -109,7 +109,7 @@ extension Routes {
     @Sendable private func backUp(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let asked = try await operatorRequest(request, context, BackupRequest.init(decoding:))
+        let asked = try await operatorRequest(request, context, BackupRequest.init(unpacking:))
         return Self.binary(
             try await audited(asked == .begin ? "operator: back up" : nil, by: nil, context) {
                 try await answer { node.backups.backUp(asked, answer: $0) }
@@ -119,7 +119,7 @@ extension Routes {
     @Sendable private func takeImport(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let asked = try await operatorRequest(request, context, ImportRequest.init(decoding:))
+        let asked = try await operatorRequest(request, context, ImportRequest.init(unpacking:))
         let found = try await answer { node.imports.importBatch(asked, answer: $0) }
         if case .conversation(let id) = found {
             audit.note("operator: import into \(id)", from: context.caller.address)

@@ -170,8 +170,8 @@ final class FeedWorker: @unchecked Sendable {
                 mailbox?.putCompletion(finished)
                 return
             }
-            let clear = Command.clearWork(
-                conversation: conversation, work: .feeds, change: work.change)
+            let clear = Command.feed(.clearWork(
+                conversation: conversation, work: .feeds, change: work.change))
             shards.propose(clear) { result in
                 let isClear = if case .success = result { true } else { false }
                 mailbox?.putCompletion(
@@ -180,7 +180,7 @@ final class FeedWorker: @unchecked Sendable {
         }
         if count == 0 { tally.finish() }
         for touch in work.touches {
-            shards.propose(.touchFeed(user: touch.user, touch: touch.touch)) { result in
+            shards.propose(.feed(.touchFeed(user: touch.user, touch: touch.touch))) { result in
                 tally.count(if: { if case .success = result { true } else { false } }())
             }
         }

@@ -28,7 +28,7 @@ struct LastSeenWriter: Sendable {
             shards.shard(of: $0.user.slot)
         }
         for (_, batch) in batches.sorted(by: { $0.key < $1.key }) {
-            shards.propose(.setLastSeenBatch(batch)) { result in
+            shards.propose(.user(.setLastSeenBatch(batch))) { result in
                 shards.live.runCompletion { done(batch, result == .success(.done)) }
             }
         }

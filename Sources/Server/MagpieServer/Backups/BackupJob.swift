@@ -66,7 +66,7 @@ package struct BackupJob {
     private func step(_ run: BackupRun) throws -> Int? {
         guard let request = run.request, request != .end else { return nil }
         let bytes = try patiently(telling: waiting) { try ask(request) }
-        try run.take(BackupAnswer(decoding: bytes))
+        try run.take(BackupAnswer(unpacking: bytes))
         return bytes.count
     }
 

@@ -64,7 +64,7 @@ struct AdminCalls: Sendable {
         case .labelNode(let number, let site):
             try await answer { membership.labelNode(number, site, answer: $0) }
         case .placement(let change): try await answer { placements.change(change, answer: $0) }
-        case .split(let shard, let slot):
+        case .cluster(.split(let shard, let slot)):
             return .json(NewShard(try await answer { splits.split(shard, at: slot, answer: $0) }))
         case .plan(let node): return .json(try placements.plan(without: node))
         case .removeNode(let number):

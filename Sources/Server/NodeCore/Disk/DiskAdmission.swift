@@ -24,15 +24,15 @@ package struct DiskAdmission: Sendable {
     ///
     /// A command that may read a corrupt table is refused too: once committed, it could not be
     /// applied, and the node would have to stop. Only a single node runs with such a table.
-    func refusal(of command: Command) -> ServiceError? {
-        if isOverCorruption(command) {
+    func refusal(of command: Command, _ terms: CommandTerms) -> ServiceError? {
+if isOverCorruption(command, terms) {
             return ServiceError(
                 .readOnly, "what this changes is in a damaged table: see the server's log",
                 retryAfterMs: Self.fullRetryMs)
         }
         if disk.takesAll, !disk.isDirectoryGone { return nil }
-        if command.isAddition { return additionRefusal }
-        return disk.room == .exhausted && command.needsRoom ? .diskIsFull : nil
+        if terms.effect == .addition { return additionRefusal }
+        return disk.room == .exhausted && terms.effect == .routine ? .diskIsFull : nil
     }
 
     /// Why users can't add anything now; nil when they can.
@@ -75,12 +75,12 @@ package struct DiskAdmission: Sendable {
             retryAfterMs: filesRetryMs)
     }
 
-    private func isOverCorruption(_ command: Command) -> Bool {
+    private func isOverCorruption(_ command: Command, _ terms: CommandTerms) -> Bool {
         guard tree.hasCorruption else { return false }
-        if case .split = command { return true }
+        if case .cluster(.split) = command { return true }
         // The rows of a shard as a whole lie behind all slots.
         return tree.isCorrupt(Self.prefix(UInt16(Slot.count)), nil)
-            || command.slots.contains(where: isOverCorruption)
+            || terms.partitions.all.contains(where: isOverCorruption)
     }
 
     /// Whether a table in quarantine may have rows of a slot.
@@ -92,54 +92,5 @@ package struct DiskAdmission: Sendable {
     /// All keys of a partition begin with its slot, in every keyspace.
     private static func prefix(_ slot: UInt16) -> [UInt8] {
         withUnsafeBytes(of: slot.bigEndian) { [UInt8]($0) }
-    }
-}
-
-extension Command {
-    /// True when users add content by it.
-    fileprivate var isAddition: Bool {
-        switch self {
-        case .createAccount, .createGroup, .createDirect, .registerBlob, .push(.subscribe),
-            .imported, .encryption(.beginKeyEpoch), .encryption(.shareKeys),
-            .program(.admitBot), .program(.admitWebhook):
-            true
-        case .program(.asked(_, let command)): Command.program(command).isAddition
-        case .people(let command): command.isAddition
-        case .message(_, _, _, let change): change.isAddition
-        case .held(_, let command), .withBots(_, let command): command.isAddition
-        case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
-            .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .markPart,
-            .clearWork,
-            .setLastSeenBatch, .setMap, .setKey, .setFate, .push, .retention, .encryption,
-            .program, .split, .addDeviceSecret, .setNodeSettings:
-            false
-        }
-    }
-
-    /// False when what it frees is more than what it takes.
-    fileprivate var needsRoom: Bool {
-        switch self {
-        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
-            .setFate, .push(.unsubscribe), .retention, .program(.removeWebhook),
-            .program(.renewToken), .program(.changeBot), .setNodeSettings:
-            false
-        case .program(.asked(_, let command)): Command.program(command).needsRoom
-        case .people(let command): command.isAddition
-        default: true
-        }
-    }
-}
-
-extension PeopleCommand {
-    /// The others are small, and shutting somebody out must work on a full disk.
-    fileprivate var isAddition: Bool {
-        switch self {
-        case .admit, .join, .setOwn(_, _, .some), .relate(_, _, _, .friend(true)), .server(.invite),
-            .server(.report):
-            true
-        case .account, .relate, .setOwn, .eraseMessages, .server, .leave, .nameOwner,
-            .eraseReported, .indexMentions, .moveMentionCursor, .delete, .purge, .secondFactor:
-            false
-        }
     }
 }

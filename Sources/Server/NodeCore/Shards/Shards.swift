@@ -289,20 +289,19 @@ package final class Shards: Sendable {
     /// lane when it could not be proposed. One that withdraws access is answered only when it holds
     /// on all nodes.
     package func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
-        guard !isAlone, command.withdrawsAccess else { return submit(command, answer: answer) }
-        submit(command) { [self] result in
+        let terms = command.terms
+guard !isAlone, terms.effect == .revocation else { return submit(command, terms, answer: answer) }
+submit(command, terms) { [self] result in
             guard case .success = result else { return answer(result) }
             afterLeases { [live] in live.runCompletion { answer(result) } }
         }
     }
 
-    private func submit(_ command: Command, answer: @escaping Answer<CommandResult>) {
-        if let refusal = refusal(of: command) { return refuse(answer, refusal) }
+    private func submit(_ command: Command, _ terms: CommandTerms, answer: @escaping Answer<CommandResult>) {
+if let refusal = refusal(of: command, terms) { return refuse(answer, refusal) }
         let bytes = CommandCodec.encode(command)
         let isTaken =
-            command.isMeta
-            ? store.submit(bytes, to: ShardMap.meta, waiter: ChatWaiter(answer))
-            : store.submit(bytes, for: command.slot, waiter: ChatWaiter(answer))
+            if let slot = terms.partitions.first { store.submit(bytes, for: slot, waiter: ChatWaiter(answer)) } else { store.submit(bytes, to: ShardMap.meta, waiter: ChatWaiter(answer)) }
         if !isTaken { refuse(answer, .overloaded) }
     }
 
@@ -328,7 +327,7 @@ package final class Shards: Sendable {
         for command in commands.dropFirst() {
             if let refusal = refusal(of: command) { return refuse(answer, refusal) }
         }
-        guard !isAlone, commands.contains(where: \.withdrawsAccess) else {
+        guard !isAlone, commands.contains(where: { $0.terms.effect == .revocation }) else {
             return submit(inTurn: commands[...], orRefuse: answer, next)
         }
         // A device that is not found may have been signed out by a try whose answer was lost.
@@ -395,9 +394,9 @@ package final class Shards: Sendable {
     package func isDamaged(_ slot: Slot) -> Bool { disk.isOverCorruption(slot) }
 
     /// Why this node does not take a command to the log now; nil if it does.
-    private func refusal(of command: Command) -> ServiceError? {
-        if command.needsNewRules, level < .newest { return .olderNodes }
-        return outsiderRefusal ?? disk.refusal(of: command) ?? (isStopping ? .overloaded : nil)
+    private func refusal(of command: Command, _ terms: CommandTerms) -> ServiceError? {
+if terms.level == .newest, level < .newest { return .olderNodes }
+        return outsiderRefusal ?? disk.refusal(of: command, terms) ?? (isStopping ? .overloaded : nil)
     }
 
     /// A node without replicas refuses at once. Otherwise its callers would wait for a timeout.

@@ -44,8 +44,8 @@ package final class ClusterSecrets: Sendable {
     package var parting: Command { nextKey(signsOut: false) }
 
     private func nextKey(signsOut: Bool) -> Command {
-        .setKey(
+        .cluster(.setKey(
             shards.key.present.next(
-                random.bytes(32), signsOut: signsOut, hasSecrets: shards.level.keepsDeviceSecrets))
+                random.bytes(32), signsOut: signsOut, hasSecrets: shards.level.keepsDeviceSecrets)))
     }
 }

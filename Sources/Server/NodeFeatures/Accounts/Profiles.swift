@@ -144,7 +144,7 @@ package final class Profiles: ProfilePort {
         _ profile: ProfileChange, of identity: Identity, tries: Int = Attachments.triesMax,
         answer: @escaping Answer<Void>
     ) {
-        let command = Command.updateProfile(user: identity.user, change: profile)
+        let command = Command.user(.updateProfile(user: identity.user, change: profile))
         guard profile.avatar.flatMap({ BlobID($0) }) != nil else {
             return shards.propose(command, orRefuse: answer) { _ in answer(.success(())) }
         }

@@ -63,7 +63,7 @@ package final class Registrations: RegistrationPort {
                     Command.people(.server(.useInvitation($0.id, by: user)))
                 }
                 let make: Command =
-                    account == Account() ? .createAccount(new) : .people(.admit(new, account))
+                    account == Account() ? .user(.createAccount(new)) : .people(.admit(new, account))
                 // Somebody else may have taken the last use since it was read.
                 let refused: Answer<SignedIn> = { result in
                     answer(result.mapError { $0 == .invitationOver ? Self.notInvited : $0 })
@@ -178,8 +178,10 @@ package final class Registrations: RegistrationPort {
         let name = request.displayName.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : $0 }
         let commands: [Command] = [
             .people(.account(user, .takeOver(credential: passwords.credential(request.password)))),
-            .openDevice(user: user, device: device, name: limits.shownName(request.deviceName)),
-            .updateProfile(user: user, change: ProfileChange(displayName: name)),
+            .user(
+                .openDevice(
+                    user: user, device: device, name: limits.shownName(request.deviceName))),
+            .user(.updateProfile(user: user, change: ProfileChange(displayName: name))),
         ]
         shards.propose(inTurn: commands, orRefuse: answer) { [self] in
             let joined: Answer<Void> = { [self] _ in

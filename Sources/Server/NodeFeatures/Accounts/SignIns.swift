@@ -74,7 +74,7 @@ package final class SignIns: SignInPort {
         _ secret: SecondFactorSecret?
     ) -> Command? {
         let name = limits.shownName(request.deviceName)
-        guard let secret else { return .openDevice(user: user, device: device, name: name) }
+        guard let secret else { return .user(.openDevice(user: user, device: device, name: name)) }
         let code = TypedCode(request.code ?? "")
         if code.isEmpty { return nil }
         let proof = code.proof(under: secret, nowMs: shards.wallMs)
@@ -91,7 +91,7 @@ package final class SignIns: SignInPort {
         } then: { [self] isSame in
             if isSame { return issueToken(user, device, answer: afterChange(answer)) }
             // The device is taken back, and nobody has learnt its token.
-            shards.propose(.revokeDevice(user: user, device: device)) { _ in
+            shards.propose(.user(.revokeDevice(user: user, device: device))) { _ in
                 answer(.failure(Self.noMatch))
             }
         }
@@ -117,7 +117,7 @@ package final class SignIns: SignInPort {
         _ identity: Identity, device: DeviceID, answer: @escaping Answer<Void>
     ) {
         if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
-        var commands = [Command.revokeDevice(user: identity.user, device: device)]
+        var commands = [Command.user(.revokeDevice(user: identity.user, device: device))]
         if device != identity.device { commands = shards.signingOut(identity.user, by: commands) }
         shards.propose(inTurn: commands, orRefuse: answer) { answer(.success(())) }
     }
@@ -235,7 +235,7 @@ package final class SignIns: SignInPort {
     /// Notes that a device is in use, so that a user with too many devices loses the one that was
     /// idle for longest. If the command fails, the next request tries again.
     private func noteUse(of identity: Identity) {
-        shards.propose(.useDevice(user: identity.user, device: identity.device)) { _ in }
+        shards.propose(.user(.useDevice(user: identity.user, device: identity.device))) { _ in }
     }
 
     /// Answers with a token for a device that was just opened on this node.
@@ -260,7 +260,7 @@ package final class SignIns: SignInPort {
             seal(nil, user, device, under: tokens, answer: answer)
         }
         let hash = tokens.hash(of: secret)
-        shards.propose(.addDeviceSecret(user: user, device: device, hash: hash), orRefuse: refused)
+        shards.propose(.user(.addDeviceSecret(user: user, device: device, hash: hash)), orRefuse: refused)
         {
             [self] _ in seal(secret, user, device, under: tokens, answer: answer)
         }

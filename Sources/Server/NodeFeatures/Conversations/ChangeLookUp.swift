@@ -178,20 +178,20 @@ package final class ChangeLookUp: Sendable {
                 conversation: mark.conversation, user: user, delivered: mark.delivered ?? 0,
                 read: mark.read ?? 0)
         case .createDirect(let peer):
-            return .createDirect(
-                conversation: found.pair ?? names.newPair(user, peer), by: user, peer: peer)
+            return .conversation(.createDirect(
+                conversation: found.pair ?? names.newPair(user, peer), by: user, peer: peer))
         case .createGroup(let members, let title, let cid):
             let cid = cid ?? ClientMessageID(hash: random.bytes(16))
-            return .createGroup(
+            return .conversation(.createGroup(
                 NewGroup(
                     conversation: Names.group(user, cid), creator: user,
-                    members: members.filter { $0 != user }, title: title))
+                    members: members.filter { $0 != user }, title: title)))
         case .setTitle(let conversation, let title):
-            return .setTitle(conversation: conversation, by: user, title: title)
+            return .conversation(.setTitle(conversation: conversation, by: user, title: title))
         case .setGroupProfile(let conversation, let change):
-            return .setGroupProfile(conversation: conversation, by: user, change)
+            return .conversation(.setGroupProfile(conversation: conversation, by: user, change))
         case .setRule(let conversation, let rule):
-            return .setRule(conversation: conversation, by: user, rule)
+            return .conversation(.setRule(conversation: conversation, by: user, rule))
         case .setRetention(let conversation, let choice):
             return .retention(conversation, .chooseUnder(found.policy, by: user, choice))
         case .changeMember(let group, _, nil) where !found.heirs.isEmpty:
@@ -199,8 +199,8 @@ package final class ChangeLookUp: Sendable {
         case .changeMember(let group, let member, let role?) where found.hasIdentity:
             return .encryption(.addMember(group, by: user, user: member, role))
         case .changeMember(let conversation, let member, let role):
-            return .changeMembers(
-                conversation: conversation, by: user, users: [member], role: role)
+            return .conversation(.changeMembers(
+                conversation: conversation, by: user, users: [member], role: role))
         }
     }
 

@@ -128,7 +128,7 @@ package final class UploadWriter: Sendable {
         }
         let register: Answer<Void> = unlessRefused(refused) { [self] in
             checkQuota(record, orRefuse: refused) { [self] in
-                shards.propose(.registerBlob(record), orRefuse: answer) { [self] _ in
+                shards.propose(.blob(.registerBlob(record)), orRefuse: answer) { [self] _ in
                     answer(.success(signer.view(of: record)))
                 }
             }

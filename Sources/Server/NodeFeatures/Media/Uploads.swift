@@ -89,7 +89,7 @@ package final class Uploads: UploadsPort {
     /// Drops such an upload. The file of a finished one goes unless something shows it.
     func cancelUpload(_ blob: BlobID, by identity: Identity, answer: @escaping Answer<Void>) {
         find(blob, for: identity, orRefuse: answer) { [self] _ in
-            shards.propose(.retireBlob(blob), orRefuse: answer) { _ in answer(.success(())) }
+            shards.propose(.blob(.retireBlob(blob)), orRefuse: answer) { _ in answer(.success(())) }
         } unfinished: { upload in
             upload.cancel(answer: answer)
         }

@@ -116,7 +116,7 @@ package final class People: PeoplePort {
         // The conversation comes last, because it says that all was done.
         let commands =
             sides.map { Command.people(.relate(pair: pair, by: $0, peer: $1, .friend(true))) }
-            + sides.map { Command.createDirect(conversation: pair, by: $0, peer: $1) }
+            + sides.map { Command.conversation(.createDirect(conversation: pair, by: $0, peer: $1)) }
         return .run { [shards] answer in
             shards.propose(inTurn: commands, orRefuse: answer) {
                 shards.read(.any, for: .node, commands.isEmpty ? answer : afterChange(answer)) {

@@ -67,8 +67,8 @@ package final class Imports: ImportPort {
                 }
             }
         case .readmit(let group, let users, let owner):
-            let command = Command.changeMembers(
-                conversation: group, by: owner, users: users, role: .member)
+            let command = Command.conversation(.changeMembers(
+                conversation: group, by: owner, users: users, role: .member))
             shards.propose(command, orRefuse: answer) { _ in answer(.success(.done)) }
         }
     }

@@ -125,7 +125,7 @@ extension BackUp {
 
         private static func terms(of server: OperatorAccess) throws -> BackupTerms {
             do {
-                let answer = try BackupAnswer(decoding: patiently { try server.backUp(.terms) })
+                let answer = try BackupAnswer(unpacking: patiently { try server.backUp(.terms) })
                 guard case .terms(let terms) = answer else { throw CommandFailure.foreignAnswer }
                 return terms
             } catch let error as ServiceError {

@@ -8,7 +8,7 @@ import WireProtocol
 /// The calls of `magpie import`. They block.
 extension OperatorAccess {
     func ask(import request: ImportRequest) throws -> ImportAnswer {
-        try ImportAnswer(decoding: patiently { try exchange("/admin/import", request.encoded()) })
+        try ImportAnswer(unpacking: patiently { try exchange("/admin/import", request.encoded()) })
     }
 
     func user(named name: String) throws -> UserView {

@@ -39,7 +39,7 @@ import Testing
         for file in CommandSource.files {
             let record = BlobRecord(
                 blob: file.blob, contentHash: [1], uploader: Make.user(99), type: "a/b", size: 1)
-            try world.run(.registerBlob(record))
+            try world.run(.blob(.registerBlob(record)))
         }
         var model = DumbChat(limits: world.limits)
         var source = CommandSource(random: SplitMix64(seed: seed))

@@ -46,12 +46,12 @@ struct CommandSource {
         if oneIn(model.people[user] == nil ? 2 : 30) { return newAccount(place) }
         let change: AccountChange
         switch number(0...14) {
-        case 0...2: return .openDevice(user: user, device: device, name: "web")
-        case 3: return .revokeDevice(user: user, device: device)
+        case 0...2: return .user(.openDevice(user: user, device: device, name: "web"))
+        case 3: return .user(.revokeDevice(user: user, device: device))
         case 4...5:
             let change = ProfileChange(displayName: pick(Self.names), isLastSeenVisible: !oneIn(4))
-            return .updateProfile(user: user, change: change)
-        case 6: return .setLastSeen(user: user, atMs: model.stampMs)
+            return .user(.updateProfile(user: user, change: change))
+        case 6: return .user(.setLastSeen(user: user, atMs: model.stampMs))
         case 7: change = .setPassword(credential: [pick([2, 3])], keeping: pick([device, nil]))
         case 8...9: change = .setDisabled(oneIn(3))
         case 10...11: change = .setWriters(pick(Circle.allCases))
@@ -67,7 +67,7 @@ struct CommandSource {
     /// The sixth joins a group once it is open, and the seventh is a guest.
     private mutating func newAccount(_ place: UInt64) -> Command {
         let new = Make.account(place, shownAs: pick(Self.names))
-        if place < 6 { return .createAccount(new) }
+        if place < 6 { return .user(.createAccount(new)) }
         let group = Make.conversation(1)
         var account = Account()
         account.admissions = [Admission(group, place == 6 ? .openGroup : .invitation(by: nil))]
@@ -88,7 +88,7 @@ struct CommandSource {
         }
         let head = model.conversations[id]?.head ?? 0
         if oneIn(head == 0 ? 3 : 30) {
-            return .createDirect(conversation: id, by: user, peer: peer)
+            return .conversation(.createDirect(conversation: id, by: user, peer: peer))
         }
         if head > 0, oneIn(8) {
             let text = pick([nil, Lifetime(ms: 1_000), Lifetime(ms: 2_000)])
@@ -109,11 +109,11 @@ struct CommandSource {
         let user = oneIn(5) ? owner ?? users[0] : pick(users)
         if oneIn(group == nil ? 5 : 50) {
             let members = users.filter { $0 != user && oneIn(2) }
-            return .createGroup(
-                NewGroup(conversation: id, creator: user, members: members, title: "t"))
+            return .conversation(.createGroup(
+                NewGroup(conversation: id, creator: user, members: members, title: "t")))
         }
         if let gone = users.first(where: { group?.members[$0]?.leftAt != nil && oneIn(80) }) {
-            return .changeMembers(conversation: id, by: user, users: [gone], role: nil)
+            return .conversation(.changeMembers(conversation: id, by: user, users: [gone], role: nil))
         }
         if oneIn(20), let seq = group?.messages(of: user).last {
             cid += 1
@@ -132,22 +132,22 @@ struct CommandSource {
     private mutating func ofMembers(_ id: ConversationID, by user: UserID) -> Command {
         switch number(0...11) {
         case 0...1:
-            return .changeMembers(
+            return .conversation(.changeMembers(
                 conversation: id, by: user, users: [pick(users), pick(users)],
-                role: pick([Role.member, .member, .admin, .owner]))
+                role: pick([Role.member, .member, .admin, .owner])))
         case 2...3:
             let gone = oneIn(2) ? user : pick(users)
             if gone == user, oneIn(2) {
                 return .people(.leave(id, user, heirs: [pick(users), pick(users)]))
             }
-            return .changeMembers(conversation: id, by: user, users: [gone], role: nil)
-        case 4: return .setTitle(conversation: id, by: user, title: pick(Self.names))
+            return .conversation(.changeMembers(conversation: id, by: user, users: [gone], role: nil))
+        case 4: return .conversation(.setTitle(conversation: id, by: user, title: pick(Self.names)))
         case 5...7:
             let rules: [GroupRule] = [
                 oneIn(8) ? .openPast : .openHistory(oneIn(4)), .open(oneIn(2)),
                 .adminsOnly(oneIn(3)),
             ]
-            return .setRule(conversation: id, by: user, pick(rules))
+            return .conversation(.setRule(conversation: id, by: user, pick(rules)))
         default:
             let ground: Admission.Ground =
                 oneIn(2) ? .openGroup : .invitation(by: oneIn(5) ? nil : pick(users))

@@ -1,3 +1,4 @@
+import ChatEngine
 import ChatModel
 
 /// Accounts and their devices.
@@ -17,16 +18,16 @@ extension DumbChat {
 
     mutating func applyToAccount(_ command: Command) -> Answer {
         switch command {
-        case .createAccount(let new): return admit(new, Account())
+        case .user(.createAccount(let new)): return admit(new, Account())
         case .people(.admit(let new, let account)): return admit(new, account)
         case .people(.account(let user, let change)): return self.change(user, change)
-        case .openDevice(let user, let device, _):
+        case .user(.openDevice(let user, let device, _)):
             if let refusal = refuseClosed(user) { return refusal }
             people[user]?.devices.insert(device)
-        case .revokeDevice(let user, let device):
+        case .user(.revokeDevice(let user, let device)):
             guard people[user]?.devices.remove(device) != nil else { return .refused(.notFound) }
             events.append(.deviceRevoked(user: user, device: device))
-        case .updateProfile(let user, let change):
+        case .user(.updateProfile(let user, let change)):
             if let refusal = refuseClosed(user) { return refusal }
             if let name = change.displayName, name != people[user]?.shownName {
                 people[user]?.shownName = name
@@ -36,7 +37,7 @@ extension DumbChat {
                 people[user]?.isVisible = isVisible
                 if !isVisible { events.append(.hidden(user: user)) }
             }
-        case .setLastSeen(let user, let atMs) where people[user]?.account.isDeleted != true:
+        case .user(.setLastSeen(let user, let atMs)) where people[user]?.account.isDeleted != true:
             lastSeen[user] = max(lastSeen[user] ?? 0, atMs)
         default: break
         }
@@ -100,7 +101,7 @@ extension DumbChat {
 
     private mutating func signOut(_ user: UserID, keeping kept: DeviceID? = nil) {
         for device in people[user]?.devices.sorted() ?? [] where device != kept {
-            _ = applyToAccount(.revokeDevice(user: user, device: device))
+            _ = applyToAccount(.user(.revokeDevice(user: user, device: device)))
         }
     }
 

@@ -1,3 +1,4 @@
+import ChatEngine
 import ChatModel
 
 /// What the engine should do, told as plainly as it can be: everything in arrays and dictionaries,
@@ -167,15 +168,15 @@ struct DumbChat {
 
     mutating func apply(_ command: Command) -> Answer {
         switch command {
-        case .createGroup(let group): return create(group)
-        case .createDirect(let id, let by, let peer): return open(id, by, peer)
+        case .conversation(.createGroup(let group)): return create(group)
+        case .conversation(.createDirect(let id, let by, let peer)): return open(id, by, peer)
         case .message(let id, let peer, let by, let change): return message(id, peer, by, change)
-        case .changeMembers(let id, let by, let users, let role):
+        case .conversation(.changeMembers(let id, let by, let users, let role)):
             return role.map { add(id, by, users, $0) } ?? remove(id, by, users[0])
         case .mark(let id, let user, let delivered, let read):
             return mark(id, user, delivered, read)
-        case .setTitle(let id, let by, let title): return setTitle(id, by, title)
-        case .setRule(let id, let by, let rule): return setRule(id, by, rule)
+        case .conversation(.setTitle(let id, let by, let title)): return setTitle(id, by, title)
+        case .conversation(.setRule(let id, let by, let rule)): return setRule(id, by, rule)
         case .people(.join(let user, let admission, let isGuest)):
             return join(user, admission, isGuest: isGuest)
         case .people(.leave(let id, let user, let heirs)):

@@ -1,4 +1,5 @@
 import Bytes
+import ChatEngine
 import ChatModel
 import Fuzz
 
@@ -19,12 +20,12 @@ struct EncryptionSource {
     /// The command itself, its encrypted form, or one about keys by the same user.
     mutating func vary(_ command: Command, _ model: DumbChat) -> Command {
         switch command {
-        case .setLastSeen(let user, _):
+        case .user(.setLastSeen(let user, _)):
             let newest = model.people[user]?.identities.first?.version ?? 0
             let version = newest + pick([0, 1, 1, 1, 2])
             let identity = OwnIdentity(version: version, identity: [pick([1, 2])], backup: [3])
             return .encryption(.addIdentity(user, identity))
-        case .changeMembers(let id, let by, let users, let role?) where !oneIn(4):
+        case .conversation(.changeMembers(let id, let by, let users, let role?)) where !oneIn(4):
             return .encryption(.addMember(id, by: by, user: users[0], role))
         case .mark(let id, let user, _, _):
             return aboutKeys(in: id, by: user, model) ?? command

@@ -79,8 +79,8 @@ private struct Story {
         try apply(try command(in: Make.conversation(1 + random.next() % 16)))
         let id = Make.conversation(1 + random.next() % 16)
         guard let work = try ask(leader).feedWork(of: id) else { return }
-        for one in work.touches { try apply(.touchFeed(user: one.user, touch: one.touch)) }
-        try apply(.clearWork(conversation: id, work: .feeds, change: work.change))
+        for one in work.touches { try apply(.feed(.touchFeed(user: one.user, touch: one.touch))) }
+        try apply(.feed(.clearWork(conversation: id, work: .feeds, change: work.change)))
     }
 
     mutating func follow() {
@@ -97,7 +97,7 @@ private struct Story {
     }
 
     private mutating func apply(_ command: Command) throws {
-        let shard = map.shard(of: command.slot)
+        let shard = map.shard(of: command)
         var engine = ChatEngine(shard: UInt16(shard), limits: limits)
         let batch = CommandBatch(stampMs: nowMs, level: level, [command])
         let applied = try engine.apply(batch, view: leader)
@@ -108,8 +108,8 @@ private struct Story {
     private mutating func command(in id: ConversationID) throws -> Command {
         let (owner, user, other) = (users[0], pick(users), pick(Array(users[1...])))
         guard let head = try ask(leader).changed(id, asker: owner)?.head else {
-            return .createGroup(
-                NewGroup(conversation: id, creator: owner, members: [other], title: ""))
+            return .conversation(.createGroup(
+                NewGroup(conversation: id, creator: owner, members: [other], title: "")))
         }
         let (seq, cid) = (1 + random.next() % head, Make.cid(random.next()))
         let (author, content) = (Author(user: user, cid: cid), MessageContent(text: "x"))
@@ -120,9 +120,9 @@ private struct Story {
             .message(in: id, peer: nil, by: author, .send(content)),
             .message(in: id, peer: nil, by: Author(user: owner, cid: cid), .send(content)),
             .message(in: id, peer: nil, by: Author(user: owner, cid: cid), .erase(seq)),
-            .changeMembers(conversation: id, by: owner, users: [other], role: .member),
-            .changeMembers(conversation: id, by: owner, users: [other], role: nil),
-            .setTitle(conversation: id, by: owner, title: "\(seq)"),
+            .conversation(.changeMembers(conversation: id, by: owner, users: [other], role: .member)),
+            .conversation(.changeMembers(conversation: id, by: owner, users: [other], role: nil)),
+            .conversation(.setTitle(conversation: id, by: owner, title: "\(seq)")),
             .mark(conversation: id, user: user, delivered: head, read: seq),
             .people(.setOwn(id, user, own)),
             .imported(id, .messages([old])),

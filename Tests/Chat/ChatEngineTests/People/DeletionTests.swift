@@ -21,8 +21,8 @@ import Testing
 
     @Test("No row keeps a name, a draft or a message, though the group had not reached the list")
     mutating func nothingLeft() throws {
-        try world.run(.updateProfile(user: anna, change: ProfileChange(displayName: "A canary")))
-        try world.run(.openDevice(user: anna, device: Make.device(5), name: "canary"))
+        try world.run(.user(.updateProfile(user: anna, change: ProfileChange(displayName: "A canary"))))
+        try world.run(.user(.openDevice(user: anna, device: Make.device(5), name: "canary")))
         try world.send("canary", by: anna, to: group)
         var own = OwnSettings()
         own.draft = "canary"
@@ -52,7 +52,7 @@ import Testing
             try world.run(
                 .people(.join(late, Admission(group, .invitation(by: nil)), isGuest: false)))
             try world.send("x", by: late, to: group)
-            try world.run(.changeMembers(conversation: group, by: late, users: [late], role: nil))
+            try world.run(.conversation(.changeMembers(conversation: group, by: late, users: [late], role: nil)))
         }
         try world.run(.people(.eraseMessages(group, of: late)))
         #expect(world.told.count == 2)
@@ -101,7 +101,7 @@ import Testing
 
     @Test("Members who were away hear of a deleted account, though it has left their group")
     mutating func formerMember() throws {
-        try world.run(.changeMembers(conversation: group, by: anna, users: [anna], role: nil))
+        try world.run(.conversation(.changeMembers(conversation: group, by: anna, users: [anna], role: nil)))
         try world.workOff()
         #expect(try world.ask.acquaintances(of: bert, among: [anna]) == [])
         try deleteAnna()
@@ -112,7 +112,7 @@ import Testing
     mutating func uploads() throws {
         let record = BlobRecord(
             blob: Make.blob(1), contentHash: [1], uploader: anna, type: "a/b", size: 1)
-        try world.run(.registerBlob(record))
+        try world.run(.blob(.registerBlob(record)))
         #expect(try world.ask.mayLoad(nil, record.blob))
         try deleteAnna()
         #expect(try !world.ask.mayLoad(nil, record.blob))

@@ -12,13 +12,13 @@ import Testing
         var reads = 0
 
         init(accounts count: UInt64) throws {
-            try run((1...count).map { .createAccount(Make.account($0, shownAs: "A")) })
+            try run((1...count).map { .user(.createAccount(Make.account($0, shownAs: "A"))) })
         }
 
         var ask: ChatQueries<Shards> { ChatQueries(self, shards: map) }
 
         func run(_ commands: [Command]) throws {
-            let batches = Dictionary(grouping: commands) { map.shard(of: $0.slot) }
+            let batches = Dictionary(grouping: commands) { map.shard(of: $0) }
             for (shard, own) in batches.sorted(by: { $0.key < $1.key }) {
                 var engine = ChatEngine(shard: UInt16(shard))
                 let batch = CommandBatch(stampMs: 1, level: .newest, own)
@@ -62,8 +62,8 @@ import Testing
             let (pair, id) = (Make.names.newPair(user, asker), Make.conversation(UInt64(number)))
             try shards.run([
                 .people(.relate(pair: pair, by: user, peer: asker, .friend(true))),
-                .createGroup(NewGroup(conversation: id, creator: user, members: [], title: "Same")),
-                .setRule(conversation: id, by: user, .open(true)),
+                .conversation(.createGroup(NewGroup(conversation: id, creator: user, members: [], title: "Same"))),
+                .conversation(.setRule(conversation: id, by: user, .open(true))),
             ])
         }
         let accounts = try parts(of: limit, shards.ask.accounts)

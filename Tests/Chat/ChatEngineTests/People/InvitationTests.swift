@@ -74,7 +74,7 @@ import Testing
         let group = try world.group(users)
         let maker = users[1]
         try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [maker], role: .admin))
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [maker], role: .admin)))
         try world.change(.letMembersInvite(true))
         let id = try invite(by: maker) { $0.conversation = group }
         _ = try invite(by: users[0])
@@ -85,8 +85,8 @@ import Testing
             .people(.server(.letMembersInvite(false))),
             .people(.account(maker, .setDisabled(true))),
             .people(.account(maker, .delete(erasesMessages: false))),
-            .changeMembers(conversation: group, by: users[0], users: [maker], role: .member),
-            .changeMembers(conversation: group, by: maker, users: [maker], role: nil),
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [maker], role: .member)),
+            .conversation(.changeMembers(conversation: group, by: maker, users: [maker], role: nil)),
         ]
         let before = world
         for end in ends {
@@ -124,7 +124,7 @@ import Testing
         world.engine = ChatEngine(shard: 0)
         let key = ClusterKey(number: 1, bytes: [UInt8](repeating: 1, count: 32))
         #expect(try works(id))
-        #expect(try world.run(.setKey(key)) == .done)
+        #expect(try world.run(.cluster(.setKey(key))) == .done)
         #expect(try !works(id))
     }
 
@@ -133,7 +133,7 @@ import Testing
         world = World()
         let id = try invite { $0.isFirstAccount = true }
         #expect(try works(id))
-        try world.run(.createAccount(Make.account(1)))
+        try world.run(.user(.createAccount(Make.account(1))))
         #expect(try !works(id))
     }
 

@@ -11,12 +11,12 @@ import Testing
     init() throws {
         world = World()
         world.level = .second
-        _ = try world.run((1...4).map { .createAccount(Make.account($0)) })
+        _ = try world.run((1...4).map { .user(.createAccount(Make.account($0))) })
         group = try world.group(users)
     }
 
     private func leave(_ user: UserID) -> Command {
-        .changeMembers(conversation: group, by: user, users: [user], role: nil)
+        .conversation(.changeMembers(conversation: group, by: user, users: [user], role: nil))
     }
 
     private func owners() throws -> [String] {
@@ -44,7 +44,7 @@ import Testing
     mutating func adminsFirst(level: ShardLevel) throws {
         world.level = level
         try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[3]], role: .admin))
+            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[3]], role: .admin)))
         try world.run(leave(users[0]))
         #expect(try owners() == [level == .third ? "user4" : "user2"])
     }

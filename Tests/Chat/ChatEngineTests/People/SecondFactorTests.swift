@@ -12,7 +12,7 @@ import Testing
 
     init() throws {
         world = try World(accounts: 1)
-        try world.run(.openDevice(user: user, device: Make.device(9), name: "laptop"))
+        try world.run(.user(.openDevice(user: user, device: Make.device(9), name: "laptop")))
         try #require(try turnOn() == .done)
     }
 
@@ -35,7 +35,7 @@ import Testing
 
     @Test("Turning it on signs other devices out, and no device comes without a code")
     mutating func turningOn() throws {
-        let late = Command.openDevice(user: user, device: Make.device(3), name: "late")
+        let late = Command.user(.openDevice(user: user, device: Make.device(3), name: "late"))
         #expect(try world.run(late) == .refused(.codeIsMissing))
         #expect(try signIn(.hash([])) == wrong)
         #expect(try world.ask.devices(user).map(\.id) == [Make.device(9)])
@@ -95,7 +95,7 @@ import Testing
     func earlierLevel() throws {
         var old = World()
         old.level = .third
-        try old.run(.createAccount(Make.account(1)))
+        try old.run(.user(.createAccount(Make.account(1))))
         let commands: [PeopleCommand] = [
             .secondFactor(user, .remove), .server(.requireSecondFactor(.all)),
         ]

@@ -6,7 +6,7 @@ extension World {
     /// A world with the first users' accounts.
     init(accounts count: UInt64) throws {
         self.init()
-        _ = try run((1...count).map { .createAccount(Make.account($0)) })
+        _ = try run((1...count).map { .user(.createAccount(Make.account($0))) })
     }
 
     @discardableResult

@@ -19,7 +19,7 @@ import Testing
         // A level never falls, so this needs a world that has not seen the newest.
         world = World()
         world.level = .previous
-        _ = try world.run([1, 2].map { .createAccount(Make.account($0)) })
+        _ = try world.run([1, 2].map { .user(.createAccount(Make.account($0))) })
         try world.change(ada, .setOperator(true))
         let bot = try world.bot(3)
         let commands: [Command] = [

@@ -63,7 +63,7 @@ import Testing
 
     /// Has a file that nothing shows deleted.
     private func delete(_ blob: BlobID) {
-        propose(.retireBlob(blob))
+        propose(.blob(.retireBlob(blob)))
         #expect(
             world.run { (try? world.node(1)?.shards.attempt { try $0.blob(blob) }.get()) == nil })
     }
@@ -132,7 +132,7 @@ import Testing
                 type: "text/plain", size: UInt64(bytes.count))
         }
         try store(bytes, as: BlobHash(SHA256.hash(bytes)), on: 1)
-        for record in records { propose(.registerBlob(record)) }
+        for record in records { propose(.blob(.registerBlob(record))) }
         #expect(
             world.run {
                 records.allSatisfy { r in [2, 3].allSatisfy { stored(r.blob, on: $0) == bytes } }
@@ -225,7 +225,7 @@ import Testing
             blob: BlobID(high: 1, low: 1), contentHash: SHA256.hash(bytes), uploader: ann.user,
             type: "text/plain", size: UInt64(bytes.count))
         try store(bytes, as: record.name, on: 1)
-        propose(.registerBlob(record))
+        propose(.blob(.registerBlob(record)))
         world.pass(seconds: 3)
         #expect(world.call(2) { $0.membership.removeNode(1, answer: $1) }?.error?.code == .conflict)
         world.disk(3).clearFaults()

@@ -1,4 +1,5 @@
 import BlobStore
+import ChatEngine
 import ChatModel
 import Replication
 import Secrets
@@ -45,7 +46,7 @@ import Testing
             _ = try writer.finish(as: record.name)
         }
         #expect(
-            world.call(2) { $0.shards.propose(.registerBlob(record), answer: $1) }
+            world.call(2) { $0.shards.propose(.blob(.registerBlob(record)), answer: $1) }
                 == .success(.done))
         return record
     }

@@ -69,7 +69,7 @@ import Testing
                 blob: BlobID(high: 0, low: number), contentHash: [], uploader: ann.user,
                 type: String(repeating: "x", count: 2_000), size: 0)
             #expect(
-                world.call(1) { $0.shards.propose(.registerBlob(record), answer: $1) }
+                world.call(1) { $0.shards.propose(.blob(.registerBlob(record)), answer: $1) }
                     == .success(.done))
         }
         world.pass(seconds: 3)
@@ -94,7 +94,7 @@ import Testing
         }
         let split = try #require(node.splits.underWay)
         for step in [Split.Step.moveRows, .finish] {
-            node.shards.propose(.split(step, split)) { _ in }
+            node.shards.propose(.cluster(.split(step, split))) { _ in }
         }
         for _ in 0..<300 {
             send()

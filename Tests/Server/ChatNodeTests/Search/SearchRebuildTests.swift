@@ -157,7 +157,7 @@ struct SearchRebuildTests {
         model.world.stop()
         for path in Self.indexFiles(model.world) where path.hasSuffix(SearchManifestFormat.name) {
             let bytes = try #require(model.world.files.contents("/" + path))
-            let stored = try SearchManifestFormat.decode(bytes)
+            let stored = try SearchManifestFormat.decode(bytes, path: path)
             #expect(stored.tokens == .current)
             let old = TokenVersion(tokenizer: 1, unicode: stored.tokens.unicode)
             model.world.files.setContents(

@@ -35,7 +35,7 @@ private final class ThreeShards {
             let group = NewGroup(
                 conversation: Self.group(number), creator: owner,
                 members: number % 2 == 1 ? [reader] : [], title: "g\(number)")
-            try apply(.createGroup(group))
+            try apply(.conversation(.createGroup(group)))
         }
         var random = SplitMix64(seed: 47)
         for number in 0..<90 {
@@ -46,7 +46,7 @@ private final class ThreeShards {
             try say(number == 9 ? "gold -silver" : words.joined(separator: " "), in: number % 6)
         }
         try apply(
-            .changeMembers(conversation: Self.group(5), by: owner, users: [reader], role: nil))
+            .conversation(.changeMembers(conversation: Self.group(5), by: owner, users: [reader], role: nil)))
         try say("gold", in: 5)
         views = entries.mapValues { entries in
             var tail = SegmentBuilder(memoryMax: .max)
@@ -70,7 +70,7 @@ private final class ThreeShards {
 
     private func apply(_ command: Command) throws {
         nowMs += 1_000
-        let shard = map.shard(of: command.slot)
+        let shard = map.shard(of: command)
         var engine = ChatEngine(shard: UInt16(shard))
         let applied = try engine.apply(
             CommandBatch(stampMs: nowMs, level: .newest, [command]), view: tree.snapshot())

@@ -82,7 +82,7 @@ final class Backups: @unchecked Sendable {
             }
             if request == .begin { job.pins.append((member, member.lives)) }
             attempt {
-                try job.run.take(BackupAnswer(decoding: bytes))
+                try job.run.take(BackupAnswer(unpacking: bytes))
                 if job.run.request == .end { try check(job) }
                 dawdle(after: member, isPinned: job.run.fileBytesLeft == nil)
             }

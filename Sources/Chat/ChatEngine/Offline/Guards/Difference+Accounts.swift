@@ -6,7 +6,7 @@ import LSMTree
 extension Difference<[UInt8]?> {
     func keepSignedOut() throws {
         guard newer == nil else { return try decoded(DeviceRow.self)?.keepSecrets() ?? () }
-        try keep("devices signed out") { try $0.revoke(user, KeyPart.last(of: key)) }
+        try keep("devices signed out") { try UserRules($0).revoke(user, KeyPart.last(of: key)) }
     }
 
     func keepPassword() throws {
@@ -19,7 +19,8 @@ extension Difference<DeviceRow> {
     /// A device that has exchanged its token since has only the new one.
     fileprivate func keepSecrets() throws {
         for hash in newer.secretHashes where !older.secretHashes.contains(hash) {
-            try rows.apply(.addDeviceSecret(user: user, device: KeyPart.last(of: key), hash: hash))
+            try rows.apply(
+                .user(.addDeviceSecret(user: user, device: KeyPart.last(of: key), hash: hash)))
         }
     }
 }
@@ -101,7 +102,7 @@ extension Difference<ProfileRow> {
             .guarded(\.isLastSeenVisible, by: keepLastSeenHidden), .older(\.changedMs))
     }
 
-    private func change(_ applier: inout Applier, _ body: (inout ProfileRow) -> Void) throws {
+    private func change(_ applier: Applier, _ body: (inout ProfileRow) -> Void) throws {
         var profile = try applier.profile(user)
         body(&profile)
         applier.rows.put(.accounts, key, profile)
@@ -112,17 +113,17 @@ extension Difference<ProfileRow> {
     private func keepNameOfGuest() throws {
         let account = try rows.queries.account(user)
         guard account.isGuest, account.isDeleted, newer.name.isEmpty else { return }
-        try rows.change(shard) { try change(&$0) { $0.displayName = newer.displayName } }
+        try rows.change(shard) { try change($0) { $0.displayName = newer.displayName } }
     }
 
     private func keepPictureRemoved() throws {
         guard newer.avatar.isEmpty else { return }
-        try keep("removed pictures", .erasure) { try change(&$0) { $0.avatar = "" } }
+        try keep("removed pictures", .erasure) { try change($0) { $0.avatar = "" } }
     }
 
     private func keepLastSeenHidden() throws {
         if newer.isLastSeenVisible { return }
-        try keep("hidden times of last visits") { try change(&$0) { $0.isLastSeenVisible = false } }
+        try keep("hidden times of last visits") { try change($0) { $0.isLastSeenVisible = false } }
     }
 }
 
@@ -134,7 +135,7 @@ extension Difference<SubscriptionsRow> {
     private func keepUnsubscribed() throws {
         for (device, before) in older.ascending where newer.byDevice[device] != before {
             try keep("notifications that were turned off or moved") {
-                try $0.setSubscription(user, device, newer.byDevice[device])
+                try PushRules($0).setSubscription(user, device, newer.byDevice[device])
             }
         }
     }

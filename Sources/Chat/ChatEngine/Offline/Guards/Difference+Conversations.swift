@@ -10,7 +10,7 @@ extension Difference<[UInt8]?> {
                 throw ServiceError(.notFound, "no such conversation")
             }
             // The entry of a deletion comes from a user, so the one who began it stands in.
-            try $0.delete(conversation, head, by: head.createdBy)
+            try DeletionRules($0).delete(conversation, head, by: head.createdBy)
         }
     }
 
@@ -41,7 +41,7 @@ extension Difference<[UInt8]?> {
     func keepRetired() throws {
         let blob: BlobID = KeyPart.owner(of: key)
         guard try rows.queries.blob(blob) != nil else { return }
-        try keep(nil, .erasure) { _ = try $0.retireBlob(blob) }
+        try keep(nil, .erasure) { try BlobRules($0).retireBlob(blob) }
     }
 
     func followRelation() throws {
@@ -93,7 +93,9 @@ extension Difference<HeadRow> {
     private func keep(_ rules: [GroupRule]) throws {
         try keep("groups with stricter rules") { applier in
             let owner = try applier.rows.anyOwner(of: conversation)
-            for rule in rules { try applier.set(rule, in: conversation, by: owner) }
+            for rule in rules {
+                try ConversationRules(applier).set(rule, in: conversation, by: owner)
+            }
         }
     }
 
@@ -144,7 +146,8 @@ extension Difference<GroupProfile> {
         guard older.picture != nil, newer.picture == nil else { return }
         try keep("removed pictures", .erasure) {
             let owner = try $0.rows.anyOwner(of: conversation)
-            _ = try $0.setGroupProfile(conversation, by: owner, GroupProfile(avatar: ""))
+            try ConversationRules($0).setGroupProfile(
+                conversation, by: owner, GroupProfile(avatar: ""))
         }
     }
 }
@@ -168,7 +171,7 @@ extension Difference<RetentionRow> {
             guard var head = try $0.rows.head(conversation) else {
                 throw ServiceError(.notFound, "no such conversation")
             }
-            try $0.replace(choice, by: .server, in: conversation, &head, older)
+            try RetentionRules($0).replace(choice, by: .server, in: conversation, &head, older)
         }
     }
 

@@ -41,7 +41,7 @@ extension Difference<MemberRow> {
     private func keepLowerRole() throws {
         guard older.left == nil, newer.left == nil, newer.role < older.role else { return }
         try keep("lowered roles") {
-            try handOver(&$0)
+            try handOver($0)
             try $0.force(newer.role, on: member, in: conversation)
         }
     }
@@ -50,9 +50,9 @@ extension Difference<MemberRow> {
         if older.left == nil, newer.left != nil {
             let actor = try departure.flatMap { try rows.queries.user($0.from)?.id } ?? .server
             try keep("members who left or were removed") {
-                try handOver(&$0)
+                try handOver($0)
                 let (head, _) = try $0.access(conversation, member)
-                _ = try $0.remove(member, from: conversation, by: actor, .owner, head)
+                try MemberRules($0).remove(member, from: conversation, by: actor, .owner, head)
             }
         }
         try keepBarred()
@@ -70,7 +70,7 @@ extension Difference<MemberRow> {
 
     /// The last owner gives way to one whom the newer rows have made an owner. Without such a
     /// member the group has no owner, since the next in line may have no right to it.
-    private func handOver(_ applier: inout Applier) throws {
+    private func handOver(_ applier: Applier) throws {
         guard older.role == .owner, let head = try applier.rows.head(conversation),
             head.ownerCount == 1, head.memberCount > 1 || newer.left == nil
         else { return }
@@ -85,18 +85,18 @@ extension Difference<MemberRow> {
 
 extension Applier {
     /// Gives a member a role, whatever that leaves of the group's owners.
-    fileprivate mutating func force(_ role: Role, on user: UserID, in group: ConversationID) throws
-    {
+    fileprivate func force(_ role: Role, on user: UserID, in group: ConversationID) throws {
         var (head, row) = try access(group, user)
         guard row.role != role else { return }
         if row.role == .owner { head.ownerCount &-= 1 }
         if role == .owner { head.ownerCount += 1 }
-        setRole(user, row, role, in: group, by: .server, &head, hears: try audience(group))
+        MemberRules(self).setRole(
+            user, row, role, in: group, by: .server, &head, hears: try audience(group))
         noteChange(group, &head)
     }
 
     /// One who has never been a member gets a row by which they can read only their removal.
-    fileprivate mutating func bar(_ user: UserID, from group: ConversationID) throws {
+    fileprivate func bar(_ user: UserID, from group: ConversationID) throws {
         if var row = try rows.anyMember(group, user) {
             row.isBarred = true
             return rows.put(row, of: user, in: group)

@@ -64,7 +64,7 @@ extension Difference<UInt64> {
     func keepNeedForSecondFactor() throws {
         guard newer > older else { return }
         try keep("the need for a second factor") {
-            $0.require(SecondFactorRequirement(stored: newer))
+            SecondFactorRules($0).require(SecondFactorRequirement(stored: newer))
         }
     }
 }
@@ -102,7 +102,7 @@ extension Difference<Report> {
     private func keepCopyErased() throws {
         guard newer.copy == nil else { return }
         try keep("expired copies of reported messages", .erasure) {
-            try $0.expireCopy(of: KeyPart.last(of: key))
+            try ReportRules($0).expireCopy(of: KeyPart.last(of: key))
         }
     }
 }

@@ -130,7 +130,7 @@ struct Difference<Row> {
     /// of a `kind`. `change` throws ``ServiceError`` if the rules of those rows do not allow it.
     func keep(
         _ kind: String?, _ reason: Enforcement.Reason = .access,
-        _ change: (inout Applier) throws -> Void
+        _ change: (Applier) throws -> Void
     ) throws {
         guard let subject else { return }
         try enforcement.keep(kind, about: subject, reason, in: shard, change)

@@ -31,7 +31,7 @@ struct Loss {
         let view = rows.queries.view
         try rows.scanPartitions(.accounts) { if try view.secondFactor($0).isOn { isUsed = true } }
         guard isUsed else { return nil }
-        try rows.change(ShardMap.meta) { $0.require(.all) }
+        try rows.change(ShardMap.meta) { SecondFactorRules($0).require(.all) }
         return "who needs a second factor: everybody does, until 'magpie admin settings' says "
             + "otherwise"
     }

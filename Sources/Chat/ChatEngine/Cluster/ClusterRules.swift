@@ -1,0 +1,82 @@
+import Bytes
+package import ChatModel
+import LSMTree
+
+/// What the meta shard keeps: the cluster's map, its key, and its nodes' settings.
+struct ClusterRules: Rules {
+    let applier: Applier
+
+    /// Takes the next map. Two operators who change the same map at once: the second is refused.
+    func setMap(_ map: ClusterMap) throws {
+        let epoch = try rows.clusterMap()?.epoch ?? 1
+        guard map.epoch == epoch + 1 else {
+            throw ServiceError(
+                .conflict, "the cluster's map has epoch \(epoch): look at it and try again")
+        }
+        rows.put(.meta, KeySchema.clusterMap, map)
+        applier.events.append(.map(map))
+    }
+
+    /// Takes the next key.
+    func setKey(_ key: ClusterKey) throws {
+        let number = try rows.clusterKey()?.number ?? 0
+        guard key.number == number + 1 else {
+            throw ServiceError(.conflict, "somebody else has just made a new key")
+        }
+        rows.put(.meta, KeySchema.clusterKey, key)
+        applier.events.append(.key(key))
+    }
+
+    /// Takes a node's settings, and forgets those of nodes that have left the map.
+    func setNodeSettings(_ settings: NodeSettings) throws {
+        let listed = try rows.clusterMap()?.nodes.map(\.number)
+        let others = try rows.nodeSettings().filter {
+            $0.node != settings.node && listed?.contains($0.node) != false
+        }
+        let all = (others + [settings]).sorted { $0.node < $1.node }
+        rows.put(.meta, KeySchema.nodeSettings, NodeSettingsRow(nodes: all))
+    }
+}
+
+/// The settings of all nodes that have told them, ascending by number.
+struct NodeSettingsRow: StoredRow, PortableRecord {
+    var nodes: [NodeSettings]
+
+    static var blank: Self { Self(nodes: []) }
+
+    mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
+        try coder.field("nodes", &nodes)
+    }
+}
+
+extension RowView {
+    /// The cluster's map; nil while it is as the nodes' configuration says.
+    func clusterMap() throws -> ClusterMap? {
+        try row(.meta, KeySchema.clusterMap, ClusterMap.self)
+    }
+
+    /// The key that the cluster signs with; nil while it is that with which it began.
+    func clusterKey() throws -> ClusterKey? {
+        try row(.meta, KeySchema.clusterKey, ClusterKey.self)
+    }
+
+    func nodeSettings() throws -> [NodeSettings] {
+        try row(.meta, KeySchema.nodeSettings, NodeSettingsRow.self)?.nodes ?? []
+    }
+}
+
+extension ChatQueries {
+    /// By which rules a shard goes.
+    package func level(of shard: UInt16) throws -> ShardLevel {
+        try view.row(.meta, KeySchema.stamp(shard: shard), StampRow.self)?.level ?? .first
+    }
+
+    /// The cluster's map; nil while it is as the nodes' configuration says.
+    package func clusterMap() throws -> ClusterMap? { try view.clusterMap() }
+
+    /// The key that the cluster signs with; nil while it is that with which it began.
+    package func clusterKey() throws -> ClusterKey? { try view.clusterKey() }
+
+    /// What nodes have told of their settings. Some of them may have left since.
+    package func nodeSettings() throws -> [NodeSettings] { try view.nodeSettings() }
+}
