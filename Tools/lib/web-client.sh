@@ -13,10 +13,12 @@ command -v esbuild >/dev/null ||
 
 trap 'rm -rf "$served" "$output.new"' EXIT
 mkdir -p "$served"
-scripts='' sheets='' others=''
+scripts='' workers='' sheets='' others=''
 for path; do
     case $path in
     *[!A-Za-z0-9._/@-]*) fail "$PWD/$path: a URL would have to escape this name" ;;
+    background/*.js) ;; # It is served as a part of the workers.
+    worker.js | *-worker.js) workers="$workers $path" ;;
     *.js) scripts="$scripts $path" ;;
     */*.css) ;; # It is served as a part of the style sheet that imports it.
     *.css) sheets="$sheets $path" ;;
@@ -33,6 +35,12 @@ minify() {
 # This bundle is not served. Making it proves that every imported file and name exists.
 minify $scripts --bundle --splitting --format=esm --external:./files.js --outdir="$served/.check"
 minify $scripts --outdir="$served"
+for path in $workers; do
+    # Only worker.js is a classic script, which is not strict by itself as a module is.
+    [ "$path" = worker.js ] && format=iife || format=esm
+    minify "$path" --bundle --format=$format --banner:js='"use strict";' --external:./files.js \
+        --outdir="$served"
+done
 minify $sheets --bundle --outdir="$served"
 cp --parents $others "$served"
 
@@ -42,7 +50,7 @@ cd "$served"
 {
     echo 'extension EmbeddedFile {'
     echo '    static var encoded: [(path: String, plain: String, gzip: String)] {['
-    for path in $scripts $sheets $others; do
+    for path in $scripts $workers $sheets $others; do
         gzip -9nc "$path" >.gzip
         printf '        ("%s", "%s", "%s"),\n' "$path" "$(base64 -w0 "$path")" "$(base64 -w0 .gzip)"
     done

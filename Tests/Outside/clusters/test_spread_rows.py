@@ -17,8 +17,8 @@ from zones import meanwhile, send
 
 pytestmark = pytest.mark.slow
 IS_SHELVED = """async ([user, room]) => {
-    const { Shelf } = await import("./data/shelf.js");
-    return Boolean(await new Shelf(user).get("conversations", room));
+    const { LocalDatabase } = await import("./data/shelf.js");
+    return Boolean(await new LocalDatabase(user).get("conversations", room));
 }"""
 
 

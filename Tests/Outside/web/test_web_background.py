@@ -228,10 +228,15 @@ def test_a_sync_sends_the_outbox_in_order(site: Site, browser: Browser) -> None:
             page.close()
 
         # It is as if no answer had come, and nothing had been fetched.
-        put_back = """([user, items]) => Shelf.use(user, (shelf) => shelf.write((stores) => {
-          for (const item of JSON.parse(items)) stores.outbox.put(item);
-          stores.histories.clear();
-        }))"""
+        put_back = """([user, items]) => new Promise((resolve) => {
+          indexedDB.open(`magpie-${user}`).onsuccess = ({ target: { result: database } }) => {
+            const writing = database.transaction(["outbox", "histories"], "readwrite");
+            for (const item of JSON.parse(items)) writing.objectStore("outbox").put(item);
+            writing.objectStore("histories").clear();
+            writing.oncomplete = () => resolve();
+            database.close();
+          };
+        })"""
         phone.worker.evaluate(put_back, [ada.id, outbox])
         phone.new_tab()
         wait_until(lambda: phone.stored("outbox") == "[]", "an empty outbox")
@@ -370,7 +375,9 @@ def test_the_worker_stands_in_only_for_a_frozen_page(site: Site, browser: Browse
     with Phone(browser, ada) as phone:
         page = phone.visit("Ben", "Hello")
         phone.watch()
-        phone.worker.evaluate("(user) => Errand.run(user)", ada.id)
+        sync = """(tag) => new Promise((waitUntil) =>
+          dispatchEvent(Object.assign(new Event("periodicsync"), { tag, waitUntil })))"""
+        phone.worker.evaluate(sync, ada.id)
         assert phone.worker.evaluate("[asked, badges]") == [[], []]
 
         tab = phone.context.new_cdp_session(page)

@@ -13,7 +13,7 @@ CLIENT = {
     "index.html": "<!doctype html>\n<pre>\n  kept\n</pre>\n",
     "app.js": 'import { twice } from "./parts/twice.js";\n// A comment\ntwice("é  é");\n',
     "parts/twice.js": "export const twice = (text) => text + text;\n",
-    "worker.js": "const SHARED = 1;\n",
+    "parts/unused.js": "const UNUSED = 1;\n",
     "style.css": '@import "parts/z.css";\n@import "parts/a.css";\np { top: 0; }\n',
     "parts/a.css": "a { top: 1px; }",
     "parts/z.css": "b { top: 2px; }",
@@ -42,14 +42,28 @@ def served(folder: Path, files: dict[str, str]) -> dict[str, str]:
 
 
 def test_scripts_keep_their_addresses_and_style_sheets_are_joined(own_folder: Path) -> None:
-    """Names stay, even unused ones: the scripts of a classic worker share them."""
+    """Names stay, even unused ones."""
     assert served(own_folder, CLIENT) == {
         "index.html": CLIENT["index.html"],
         "app.js": 'import{twice}from"./parts/twice.js";twice("é  é");\n',
         "parts/twice.js": "export const twice=text=>text+text;\n",
-        "worker.js": "const SHARED=1;\n",
+        "parts/unused.js": "const UNUSED=1;\n",
         "style.css": "b{top:2px}a{top:1px}p{top:0}\n",
     }
+
+
+def test_only_the_workers_are_bundled(own_folder: Path) -> None:
+    """They take in the page's modules, which stay, and their own, which are not served."""
+    workers = {
+        "background/sync.js": 'export { twice } from "../parts/twice.js";',
+        "worker.js": 'import { twice } from "./background/sync.js"; self.twice = twice;',
+        "decrypting-worker.js": 'import "./files.js"; import "./worker.js";',
+    }
+    files = served(own_folder, CLIENT | workers)
+    classic, module = files.pop("worker.js"), files.pop("decrypting-worker.js")
+    assert files == served(own_folder, CLIENT)
+    assert "text+text" in classic and "import" not in classic
+    assert "text+text" in module and re.findall(r"import.*?;", module) == ['import"./files.js";']
 
 
 def test_the_output_does_not_depend_on_the_place_of_the_checkout(own_folder: Path) -> None:
@@ -67,6 +81,7 @@ def test_the_output_does_not_depend_on_the_place_of_the_checkout(own_folder: Pat
         ("a.js", "const = 1;"),
         ("a.js", 'import { thrice } from "./parts/twice.js"; thrice();'),
         ("a.js", 'import("./missing.js");'),
+        ("worker.js", 'import { thrice } from "./parts/twice.js"; thrice();'),
         ("a.css", '@import "missing.css";'),
     ],
 )

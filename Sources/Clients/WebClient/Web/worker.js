@@ -1,12 +1,14 @@
 // The service worker. It keeps the page's files, so that it opens without a connection, shows what
-// pushes bring, and runs errands (background/errand.js) while no page does.
+// pushes bring, and syncs (background/sync.js) while no page does.
+//
+// The build bundles it into a classic script, which all browsers run as a service worker.
+import { BackgroundSync } from "./background/sync.js";
+import { Failure, ignoreExpected, markExpected } from "./data/failure.js";
+import { DISCONNECTED, LocalDatabase, resultOf } from "./data/shelf.js";
 
-// files.js sets FILES, the server's tag of each file. Browsers renew a worker when that changes. As
-// a part of decrypting-worker.js, this file finds all of these loaded.
-if (!self.FILES) {
-  const parts = ["copy", "errand", "line", "news", "sender", "shelf"];
-  importScripts("files.js", ...parts.map((name) => `background/${name}.js`));
-}
+// files.js sets FILES, the server's tag of each file. Browsers renew a worker when that changes.
+// decrypting-worker.js has imported it already.
+if (!self.FILES) importScripts("files.js");
 
 const SCOPE = registration.scope;
 const VERSION =
@@ -16,15 +18,13 @@ const VERSION =
   ) >>> 0;
 const CACHE = `${SCOPE} ${VERSION}`;
 // Every page needs encryption/screens/load.js, which loads the others.
-const OF_ENCRYPTION = /^decrypting|encryption(?!\/screens\/load)/;
+const OF_ENCRYPTION = /encryption(?!\/screens\/load)/;
 const PUSHED_MAX = 1000;
 const DECLARATIVE_MS = 1500;
 
-// The browser may decline to store or to show a badge, and an errand may break off. A classic
-// worker cannot import data/failure.js.
-function ignoreExpected(error) {
-  if (!(error instanceof DOMException)) reportError(error);
-}
+// Nothing waits for the outcome, so the next sync has to make up for a failure.
+const syncOnce = (user) =>
+  BackgroundSync.run(user).catch((error) => ignoreExpected(error, ...DISCONNECTED));
 
 // ---- files ----
 
@@ -48,7 +48,7 @@ async function fetchFile(name) {
 function isOptional(name) {
   const language = name.match(/^words\/(?:more\/)?(\w+)\.json/)?.[1];
   if (language) return !["en", ...navigator.languages].some((tag) => tag.startsWith(language));
-  if (/^(?:emoji\/.*json|server\/(?!waiting)|programs\/|background\/|icon-512)/.test(name))
+  if (/^(?:emoji\/.*json|server\/(?!waiting)|programs\/|icon-512)|worker\.js/.test(name))
     return true;
   return !self.decryptedBody && OF_ENCRYPTION.test(name);
 }
@@ -67,7 +67,8 @@ async function fileFor(request, name) {
   const kept = await caches.match(name, { cacheName: CACHE });
   if (kept || !isOptional(name)) return kept || fetch(request);
   const response = await fetchFile(name);
-  await (await caches.open(CACHE)).put(name, response.clone()).catch(ignoreExpected);
+  const cache = await caches.open(CACHE);
+  await cache.put(name, response.clone()).catch(markExpected).catch(ignoreExpected);
   return response;
 }
 
@@ -99,10 +100,10 @@ async function takeShare(request) {
 
 // ---- pushes ----
 
-// The entry stays on the user's shelf until an errand or a page has fetched its conversation.
+// The entry stays on the user's shelf until a sync or a page has fetched its conversation.
 function shelve({ user, entry }, title) {
-  return Shelf.use(user, (shelf) =>
-    shelf.write(async ({ pushed }, resultOf) => {
+  return new LocalDatabase(user).borrow((database) =>
+    database.transact(["pushed"], "readwrite", async ({ pushed }) => {
       pushed.put({ id: "last", atMs: Date.now() });
       if (entry && (await resultOf(pushed.count())) < PUSHED_MAX)
         pushed.put({ id: `${entry.conversation}/${entry.seq}`, entry, title });
@@ -138,20 +139,20 @@ async function takePush({ title, body, tag: place, navigate, data }) {
     icon: "icon-192.png",
     data: { seq, ...subject, address: navigate },
   });
-  await shelve(data, title).catch(ignoreExpected);
+  await shelve(data, title).catch((error) => ignoreExpected(error, ...DISCONNECTED));
   for (const page of pages) page.postMessage({ isPushed: true });
   await shown;
 }
 
 // A browser that understands declarative notifications hands one over instead of the bytes. Safari
-// shows it only when the event is over, so there the event does not wait long for the errand.
+// shows it only when the event is over, so there the event does not wait long for the sync.
 addEventListener("push", (event) => {
   const notification = event.notification || event.data.json().notification;
   const { user, test } = notification.data;
   const fetchNews = () => {
-    const errand = Errand.run(user).catch(ignoreExpected);
-    if (!event.notification) return errand;
-    return Promise.race([errand, new Promise((end) => setTimeout(end, DECLARATIVE_MS))]);
+    const sync = syncOnce(user);
+    if (!event.notification) return sync;
+    return Promise.race([sync, new Promise((end) => setTimeout(end, DECLARATIVE_MS))]);
   };
   event.waitUntil(takePush(notification).then(() => test || fetchNews()));
 });
@@ -161,14 +162,12 @@ addEventListener("push", (event) => {
 // The browser repeats a sync that fails.
 addEventListener("sync", (event) =>
   event.waitUntil(
-    Errand.run(event.tag).then((isDue) => {
-      if (isDue) throw new DOMException("The outbox is not sent yet", "AbortError");
+    BackgroundSync.run(event.tag).then((isDue) => {
+      if (isDue) throw new Failure("The outbox is not sent yet");
     }),
   ),
 );
-addEventListener("periodicsync", (event) =>
-  event.waitUntil(Errand.run(event.tag).catch(ignoreExpected)),
-);
+addEventListener("periodicsync", (event) => event.waitUntil(syncOnce(event.tag)));
 
 // ---- notifications ----
 

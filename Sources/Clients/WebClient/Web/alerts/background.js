@@ -1,4 +1,4 @@
-// The page's side of what the service worker does without it (background/errand.js).
+// The page's side of what the service worker does without it (background/sync.js).
 //
 // The worker can read neither localStorage nor the page. So the tab with the socket keeps a record
 // for it on the shelf, which the end of the session clears:
@@ -7,11 +7,12 @@
 //   epoch          That of the shelf's copy.
 //   sendable       The ids of the items of the outbox that have nothing to encrypt.
 //   hasMarks       Marks wait on the shelf; see data/waiting.js.
-//   turn           It is new with each write, which ends an errand that is under way.
+//   turn           It is new with each write, which ends a sync that is under way.
 import { uuid } from "../data/api.js";
 import { number } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { nodes, OTHERS } from "../data/nodes.js";
+import { hasWords, isPending } from "../data/sender.js";
 import { saved } from "../data/session.js";
 import { HOUR_MS } from "../parts/times.js";
 
@@ -46,10 +47,9 @@ export class Background {
       .catch((error) => ignoreExpected(error, ...REFUSALS));
   }
 
-  #isSendable({ conversation, change, error, isCancelled }) {
-    if (error || isCancelled || change?.isEncrypted) return false;
-    const hasWords = !change || change.verb === "edit";
-    return !hasWords || !this.#store.at(conversation).isEncrypted;
+  #isSendable(item) {
+    if (!isPending(item) || item.change?.isEncrypted) return false;
+    return !hasWords(item) || !this.#store.at(item.conversation).isEncrypted;
   }
 
   async #brief() {

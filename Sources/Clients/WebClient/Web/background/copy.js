@@ -6,7 +6,7 @@
 
 const ENTRIES_MAX = 1000;
 
-self.Copy = class {
+export class Copy {
   #record;
 
   constructor(record) {
@@ -78,4 +78,4 @@ self.Copy = class {
     const { entries, fetched } = this.#record;
     fetched.splice(0, count - entries.splice(0, count).length);
   }
-};
+}

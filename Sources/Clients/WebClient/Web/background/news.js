@@ -1,22 +1,24 @@
 // Brings the shelf's copy (data/keeper.js) up to date: the list, the entries and people's names.
 //
-// It marks nothing as read. Each answer is stored as it comes, so the next errand goes on where the budget
-// has ended.
+// It marks nothing as read. Each answer is stored as it comes, so the next sync goes on where the
+// budget has ended.
 //
 // No HTTP answer names the epoch. Instead, the server must still have the entry in which a copy
 // ends. If it has not, it was restored, and that copy begins anew. Records keep the epoch that the
 // page knew, so the page drops them all when it connects.
+import { SERVER } from "../data/entry.js";
+import { resultOf } from "../data/shelf.js";
+import { Copy } from "./copy.js";
 
 const LIST_PARTS = 5; // of 100 conversations
 const NEWEST_MAX = 1000; // Of a conversation's new entries, so many are fetched.
 const CONTEXT = 20; // A new copy begins so many entries before the first unread one.
 const NAMES_PART = 50;
-const NOBODY = "00000000-0000-0000-0000-000000000000";
 
-const isMutedNow = ({ mine }) => Number(mine?.mutedUntilMs) > Date.now();
+export const isMutedNow = ({ mine }) => Number(mine?.mutedUntilMs) > Date.now();
 
 // The counts without hidden replies, and those of threads.
-const countsOf = (view) => {
+export const countsOf = (view) => {
   const { unread, unreadMentions, unreadReplies, unreadReplyMentions } = view.threads ?? view;
   const replies = Math.max(unreadReplies ?? 0, unreadReplyMentions ?? 0);
   return { unread: Number(unread ?? 0), mentions: Number(unreadMentions ?? 0), replies };
@@ -27,41 +29,43 @@ const isSameEntry = (a, b) =>
   Number(a?.seq) === Number(b?.seq) &&
   (Number(a.atMs) === Number(b.atMs) || (Boolean(a.cid) && a.cid === b.cid));
 
-self.News = class {
-  #shelf;
-  #line;
+export class News {
+  #sync;
+  #api;
   #epoch;
-  #sender;
+  #outbox;
   #views; // id → the shelf's view of the conversation
   #extents; // id → the seq at which its copy ends
   #due; // These conversations are fetched even without unread messages.
   #blocked; // The user had blocked these people when the page last ran.
   #named; // The shelf has these users, or the server was asked for them.
 
-  constructor(shelf, line, { epoch }, sender) {
-    this.#shelf = shelf;
-    this.#line = line;
-    this.#epoch = epoch;
-    this.#sender = sender;
+  constructor(sync, outbox) {
+    this.#sync = sync;
+    this.#api = sync.api;
+    this.#epoch = sync.session.epoch;
+    this.#outbox = outbox;
   }
 
   async fetch() {
-    const shelf = this.#shelf;
-    const views = (await shelf.all("conversations")).filter(({ epoch }) => epoch === this.#epoch);
-    const extents = await shelf.all("extents");
+    const { database } = this.#sync;
+    const views = (await database.all("conversations")).filter(
+      ({ epoch }) => epoch === this.#epoch,
+    );
+    const extents = await database.all("extents");
     this.#views = new Map(views.map((view) => [view.id, view]));
     this.#extents = new Map(extents.map(({ id, have, fetchedSeq }) => [id, fetchedSeq ?? have]));
-    this.#blocked = new Set((await shelf.get("pushed", "blocked"))?.users);
-    this.#named = new Set([NOBODY, undefined, ...(await shelf.ids("users"))]);
+    this.#blocked = new Set((await database.get("pushed", "blocked"))?.users);
+    this.#named = new Set([SERVER, undefined, ...(await database.ids("users"))]);
     this.#due = new Set([
-      ...this.#sender.sent.map(({ conversation }) => conversation),
-      ...(await shelf.ids("pushed")).map((key) => key.split("/")[0]),
+      ...this.#outbox.sent.map(({ conversation }) => conversation),
+      ...(await database.ids("pushed")).map((key) => key.split("/")[0]),
     ]);
     const unlisted = new Set(views.filter(({ left }) => !left).map(({ id }) => id));
     let part;
     for (let count = 0; count < LIST_PARTS && (!part || part.cursor); count++) {
       const cursor = part ? `&cursor=${encodeURIComponent(part.cursor)}` : "";
-      part = await this.#line.get(`conversations?limit=100${cursor}`);
+      part = await this.#api.get(`v1/conversations?limit=100${cursor}`);
       if (!part) return;
       if (part.partial) unlisted.clear();
       for (const { id } of part.conversations) unlisted.delete(id);
@@ -74,7 +78,7 @@ self.News = class {
     for (const id of unlisted) {
       const old = this.#views.get(id);
       if (Number(old.activeAtMs ?? old.lastAtMs) <= oldestMs) continue;
-      const view = await this.#line.get(`conversations/${id}`);
+      const view = await this.#api.get(`v1/conversations/${id}`);
       await this.#take([view ?? { ...old, left: true, last: null }]);
     }
   }
@@ -93,17 +97,17 @@ self.News = class {
     for (const id of lost) this.#due.add(id);
     for (const view of [...views].sort((a, b) => this.#rankOf(a) - this.#rankOf(b))) {
       if (this.#isWanted(view)) await this.#catchUp(view);
-      await this.#sender.settle(view.id);
+      await this.#outbox.settle(view.id);
     }
   }
 
   // A page that was frozen meanwhile sees by the stamp that the shelf has changed.
   async #write(work) {
-    await this.#shelf.write((stores, resultOf) => {
+    await this.#sync.write((stores) => {
       stores.pushed.put({ id: "fetched", stamp: Math.random() });
-      return work(stores, resultOf);
+      return work(stores);
     });
-    this.#shelf.tellTabs("fetched");
+    this.#sync.database.tellTabs("fetched");
   }
 
   // ---- the list ----
@@ -113,11 +117,11 @@ self.News = class {
     const { unreadMentions, unreadReplyMentions } = view.threads ?? view;
     const hasMentions = unreadMentions > 0 || unreadReplyMentions > 0;
     if (!this.#blocked.size || !hasMentions || !this.#differs(view)) return view;
-    const path = `conversations/${view.id}`;
-    const page = await this.#line.get(`${path}/mentions?unread=true&after=0&limit=200`);
+    const path = `v1/conversations/${view.id}`;
+    const page = await this.#api.get(`${path}/mentions?unread=true&after=0&limit=200`);
     const theirs = (page?.entries ?? []).filter(({ from }) => this.#blocked.has(from));
-    for (const { seq } of theirs) await this.#line.call("PUT", `${path}/mentions/${seq}`);
-    return (theirs.length > 0 && (await this.#line.get(path))) || view;
+    for (const { seq } of theirs) await this.#api.call("PUT", `${path}/mentions/${seq}`);
+    return (theirs.length > 0 && (await this.#api.get(path))) || view;
   }
 
   // Whether the list alone shows that the server has gone back.
@@ -193,7 +197,7 @@ self.News = class {
   }
 
   #pull({ id }, after) {
-    return this.#line.get(`conversations/${id}/entries?after=${after}&limit=200`);
+    return this.#api.get(`v1/conversations/${id}/entries?after=${after}&limit=200`);
   }
 
   async #catchUp(view) {
@@ -209,7 +213,7 @@ self.News = class {
   // Answers the shelf's copy and the page after it, if nothing lies between them. Below `floor` the
   // user was no member, and has missed what was edited or erased then.
   async #resume(view) {
-    const record = await this.#shelf.get("histories", view.id);
+    const record = await this.#sync.database.get("histories", view.id);
     const copy = new Copy(record);
     const { have, last } = copy;
     const isNear = Number(view.head) - have <= NEWEST_MAX && Number(view.floor) <= have + 1;
@@ -230,11 +234,12 @@ self.News = class {
   }
 
   // The newest entries might all be replies in a thread. The copy then has the conversation
-  // without them, and ends in the newest entry, by which the next errand resumes.
+  // without them, and ends in the newest entry, by which the next sync resumes.
   async #pullRoots({ id }) {
-    const page = await this.#line.get(`conversations/${id}/entries?replies=false&limit=200`);
+    const page = await this.#api.get(`v1/conversations/${id}/entries?replies=false&limit=200`);
     const end =
-      page && (await this.#line.get(`conversations/${id}/entries?around=${page.lastSeq}&limit=1`));
+      page &&
+      (await this.#api.get(`v1/conversations/${id}/entries?around=${page.lastSeq}&limit=1`));
     const last = end?.entries?.find(({ seq }) => seq === page.lastSeq);
     const entries = (page?.entries ?? []).filter(({ seq }) => seq !== last?.seq);
     return last && { ...page, entries: [...entries, last], more: false };
@@ -250,7 +255,7 @@ self.News = class {
       ]),
     );
     const erased = copy.append(entries.map((entry) => ({ ...entry, conversation: id })));
-    await this.#write(async ({ histories, extents, pushed }, resultOf) => {
+    await this.#write(async ({ histories, extents, pushed }) => {
       histories.put(copy.record);
       extents.put(copy.extent);
       for (const key of await resultOf(pushed.getAllKeys(IDBKeyRange.bound(`${id}/`, `${id}/~`))))
@@ -268,11 +273,11 @@ self.News = class {
   async #learn(users) {
     const ids = [...new Set(users)].filter((id) => !this.#named.has(id));
     for (let i = 0; i < ids.length; i += NAMES_PART) {
-      const answer = await this.#line.get(`users?ids=${ids.slice(i, i + NAMES_PART)}`);
-      await this.#shelf.write(({ users }) => {
+      const answer = await this.#api.get(`v1/users?ids=${ids.slice(i, i + NAMES_PART)}`);
+      await this.#sync.write(({ users }) => {
         for (const user of answer?.users ?? []) users.put(user);
       });
     }
     for (const id of ids) this.#named.add(id);
   }
-};
+}

@@ -2,7 +2,8 @@
 // addresses are relative to a node, which a proxy may have put below a path of its own.
 import { capital } from "../parts/times.js";
 import { language, t } from "../parts/words.js";
-import { Failure, ignoreExpected, markExpected } from "./failure.js";
+import { Failure, ignoreExpected } from "./failure.js";
+import { request } from "./http.js";
 import { nodes, OTHERS } from "./nodes.js";
 import { saved } from "./session.js";
 import { isWebhook } from "./users.js";
@@ -11,10 +12,6 @@ const PATIENCE_MS = 10_000; // for a cluster that elects a leader
 const DEADLINE_MS = 60_000;
 const UPLOAD_DEADLINE_MS = 600_000;
 const SLACK_MS = 5 * 60_000; // A link to a file is renewed so long before its end.
-// Proxies log URLs, and below these paths they have search words, names, emoji or codes. So the rest
-// of such a URL travels in the body, as the protocol describes under "Envelopes".
-const ENVELOPED =
-  /^(v1\/(?:users(?!\?ids=)|groups(?=\?)|invites|conversations(?=.*\/reactions))|admin\/(?:users|invites|bots|webhooks)|hooks)([/?].*)/;
 // Signing out clears the cache, which takes https, and in Firefox version 138.
 const CAN_CLEAR_CACHE =
   isSecureContext && !(navigator.userAgent.match(/Firefox\/(\d+)/)?.[1] < 138);
@@ -128,31 +125,17 @@ export class Api {
     }
   }
 
-  async callOnce(method, path, body, options = {}) {
+  async callOnce(method, path, body, { node, ...options } = {}) {
     const deadline = AbortSignal.timeout(body instanceof Blob ? UPLOAD_DEADLINE_MS : DEADLINE_MS);
-    const signal = AbortSignal.any([nodes.stay.signal, deadline]);
-    const init = { ...options, method, signal, headers: { ...options.headers } };
-    if (this.token) init.headers.Authorization = `Bearer ${this.token}`;
-    if (body instanceof Blob) init.body = body;
-    else if (body !== undefined) {
-      init.headers["Content-Type"] = "application/json";
-      init.body = JSON.stringify(body);
-    }
-    const send = (place, fields) =>
-      fetch(here(place, options.node), fields).catch(markExpected).catch(ignoreExpected);
-    const [, root, rest] = path.match(ENVELOPED) ?? [];
-    const envelope = root && { method: "POST", body: `${method} ${rest}\n${init.body ?? ""}` };
-    let response = envelope && (await send(`${root}/-`, { ...init, ...envelope }));
-    // In a cluster that is being upgraded, a node of 0.5.0 knows no envelopes.
-    if (!envelope || response?.status === 405) response = await send(path, init);
-    if (!response) throw unreachable();
-    const type = response.headers.get("Content-Type") || "";
-    const parsed = type.includes("json")
-      ? await response.json().catch(markExpected).catch(ignoreExpected)
-      : null;
-    if (!response.ok) throw new Problem(response.status, parsed);
-    if (parsed === undefined) throw unreachable(); // The answer broke off.
-    return parsed;
+    const answer = await request(method, path, body, {
+      ...options,
+      urlOf: (place) => here(place, node),
+      token: this.token,
+      signal: AbortSignal.any([nodes.stay.signal, deadline]),
+    });
+    if (!answer) throw unreachable();
+    if (!answer.ok) throw new Problem(answer.status, answer.body);
+    return answer.body;
   }
 
   get(path, fields = {}) {

@@ -1,25 +1,23 @@
 // Messages, and changes to messages, that the server does not have yet. They lie on the shelf until
-// it does, and all tabs show them. While no page runs, background/sender.js sends what it can.
+// it does, and all tabs show them. While no page runs, background/outbox.js sends what it can.
 //
-// The tab that holds the socket sends the items (see store.js) in the order in which they were
-// written. A retry repeats the item's id as its cid. An item that was cancelled after a try stays
-// for a day, without its content: it may still arrive.
+// The tab that holds the socket sends the items, by the rules of sender.js. An item that was
+// cancelled after a try stays for a day, without its content: it may still arrive.
 import { withWords } from "../parts/words.js";
 import { isPassing, uuid } from "./api.js";
 import { number } from "./entry.js";
 import { ignoreExpected } from "./failure.js";
+import { isIntact, Sender } from "./sender.js";
 
 const RETRY_MS = 500;
 const LONGEST_RETRY_MS = 30_000;
 const WATCH_MS = 86_400_000;
 
-export class Outbox {
+export class Outbox extends Sender {
   store;
   shelf;
-  items = new Map(); // id → item, the oldest first
   uploads = new Map(); // id → Upload
   unshelved = new Set(); // The shelf does not have the items with these ids.
-  flushing = new Set(); // The items of these conversations are being sent.
   retries = new Map(); // conversation → {failures, timer}
   watched = new Set(); // The server did not have these cancelled items when this connection asked.
   writes = Promise.resolve();
@@ -27,6 +25,7 @@ export class Outbox {
   changes; // message/changes.js is here once it has loaded.
 
   constructor(store) {
+    super();
     this.store = store;
     this.shelf = store.shelf;
     store.link.addEventListener("ready", () => this.watched.clear());
@@ -78,14 +77,12 @@ export class Outbox {
     }
     if (shelved.some((item) => item.change)) await this.loadChanges().catch(ignoreExpected);
     if (version !== this.version) return this.restore(); // this tab has changed something meanwhile
-    const items = [...shelved, ...[...this.unshelved].map((id) => this.items.get(id))].sort(
-      (a, b) => a.order - b.order,
-    );
-    this.items = new Map(items.map((item) => [item.id, item]));
+    const items = [...shelved, ...[...this.unshelved].map((id) => this.items.get(id))];
+    this.setItems(items);
     const wanted = new Set(items.flatMap((item) => (item.isCancelled ? [] : item.files)));
     for (const id of this.uploads.keys()) if (!wanted.has(id)) this.dropUpload(id);
     this.store.changed();
-    for (const id of new Set(items.map((item) => item.conversation))) this.flush(id);
+    for (const id of this.conversations) this.flush(id);
   }
 
   // Earlier releases kept the outbox in the tab.
@@ -203,28 +200,15 @@ export class Outbox {
     for (const item of link.isReady && !link.isHolder ? this.of(c) : [])
       for (const upload of this.uploadsOf(item))
         if (upload.isAtRisk) upload.finish(c).catch(ignoreExpected);
-    if (this.flushing.has(conversation)) return;
-    this.flushing.add(conversation);
-    while (link.isReady && link.isHolder) {
-      const item =
-        this.changes?.nextToPass(c) ??
-        [...this.items.values()].find(
-          (one) =>
-            one.conversation === conversation &&
-            !one.error &&
-            (!one.change || this.changes) &&
-            !this.watched.has(one.id) &&
-            !this.letsOthersPass(one),
-        );
-      if (
-        !item ||
-        !(await this.attempt(item, () =>
-          item.isCancelled ? this.takeBack(item) : this.send(item),
-        ))
-      )
-        break;
-    }
-    this.flushing.delete(conversation);
+    await this.drain(conversation);
+  }
+
+  next(conversation) {
+    const { link } = this.store;
+    if (!link.isReady || !link.isHolder) return;
+    const isDue = (item) =>
+      (!item.change || this.changes) && !this.watched.has(item.id) && !this.letsOthersPass(item);
+    return this.changes?.nextToPass(this.store.at(conversation)) ?? super.next(conversation, isDue);
   }
 
   // A large file does not hold up what is written after it.
@@ -246,7 +230,7 @@ export class Outbox {
   }
 
   // Answers whether the next item may go now.
-  async attempt(item, run) {
+  async attempt(item, run = () => (item.isCancelled ? this.takeBack(item) : this.send(item))) {
     const isTakingBack = item.isCancelled;
     try {
       await run();
@@ -275,10 +259,8 @@ export class Outbox {
     });
   }
 
-  // Whether nothing of it was cancelled meanwhile.
-  isWanted({ id, files }) {
-    const now = this.items.get(id);
-    return Boolean(now) && !now.isCancelled && now.files.length === files.length;
+  isWanted(item) {
+    return isIntact(item, this.items.get(item.id));
   }
 
   // Since it was written the server was restored, so the seqs that it names may belong to other

@@ -1,6 +1,6 @@
 // Each tab has its own session; "stay signed in" also keeps it on the device.
 import { t } from "../parts/words.js";
-import { Shelf } from "./shelf.js";
+import { LocalDatabase } from "./shelf.js";
 
 const KEY = "magpie.session";
 const INVITATION = "magpie.invite";
@@ -27,7 +27,7 @@ export function keep(answer, stays) {
   };
   sessionStorage.setItem(KEY, JSON.stringify(session));
   if (stays && onDevice() && onDevice().user.id !== user.id)
-    new Shelf(onDevice().user.id).close({ keepsWritten: true });
+    new LocalDatabase(onDevice().user.id).close({ keepsWritten: true });
   if (stays) localStorage.setItem(KEY, JSON.stringify(session));
   return { ...session, stays };
 }

@@ -1,18 +1,31 @@
-// What a user keeps on this device, in IndexedDB, and news of it between their tabs and the service
-// worker. A browser may refuse to store: then reads answer nothing and writes answer false.
+// A user's local database, the "shelf": what they keep on this device in IndexedDB, and news of it
+// between their tabs and the service worker.
+//
+// A browser may refuse to store. The page must work all the same, so there reads answer nothing and
+// writes answer false. The worker has nothing else to go by, so a database that it borrows throws.
 import { ignoreExpected } from "./failure.js";
 
 const WRITTEN = ["outbox", "files", "drafts"]; // exists nowhere else
 // "pushed" also has the worker's session, the marks that wait and who is blocked. It is cleared
 // first, which ends the worker's writes.
-const COPIED = ["pushed", "conversations", "histories", "extents", "users"];
+export const COPIED = ["pushed", "conversations", "histories", "extents", "users"];
 
-export class Shelf extends EventTarget {
+// The DOMExceptions of a lost connection, and of a database that a later release has changed.
+export const DISCONNECTED = ["InvalidStateError", "TransactionInactiveError", "VersionError"];
+
+export const resultOf = (request) =>
+  new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+
+export class LocalDatabase extends EventTarget {
   name;
   names = [...WRITTEN, ...COPIED];
   channel;
-  database = null; // This is a promise of the connection.
   isClosed = false;
+  #connection = null; // a promise
+  #isBorrowed = false;
 
   constructor(user) {
     super();
@@ -26,55 +39,72 @@ export class Shelf extends EventTarget {
     this.channel.postMessage({ type, detail });
   }
 
-  open() {
-    return new Promise((resolve, reject) => {
-      const request = indexedDB.open(this.name, 1);
-      request.onupgradeneeded = () => {
-        for (const name of this.names) request.result.createObjectStore(name, { keyPath: "id" });
-        this.dispatchEvent(new Event("created"));
-      };
-      request.onerror = () => reject(request.error);
-      request.onsuccess = () => {
-        request.result.onversionchange = () => request.result.close();
-        resolve(request.result);
-      };
-    });
+  // Lends the database to `work`, and then disconnects. One that does not exist is not created.
+  async borrow(work) {
+    this.#isBorrowed = true;
+    let connection;
+    try {
+      connection = await (this.#connection = this.#connect());
+      return await work(this);
+    } finally {
+      connection?.close();
+      this.channel.close();
+    }
   }
 
-  // Answers {result} once the transaction is complete. Safari loses connections in the background,
-  // so there are two tries.
-  async run(name, mode, work) {
+  async #connect() {
+    const request = this.#isBorrowed ? indexedDB.open(this.name) : indexedDB.open(this.name, 1);
+    request.onupgradeneeded = () => {
+      if (this.#isBorrowed) return request.transaction.abort();
+      for (const name of this.names) request.result.createObjectStore(name, { keyPath: "id" });
+      this.dispatchEvent(new Event("created"));
+    };
+    const connection = await resultOf(request);
+    connection.onversionchange = () => connection.close();
+    return connection;
+  }
+
+  // Runs `work` in one transaction, and answers its result once that is complete. `work` gets the
+  // stores by name, and may wait for nothing but `resultOf` their requests. Failures are thrown.
+  async transact(names, mode, work) {
+    const transaction = (await (this.#connection ??= this.#connect())).transaction(names, mode);
+    const stores = Object.fromEntries(names.map((name) => [name, transaction.objectStore(name)]));
+    const end = new Promise((resolve, reject) => {
+      transaction.oncomplete = resolve;
+      transaction.onabort = () => reject(transaction.error);
+    });
+    const run = async () => work(stores);
+    return (await Promise.all([run(), end]))[0];
+  }
+
+  // Answers the {result} of the request that `work` returns. Safari loses connections in the
+  // background, so the page tries twice.
+  async #run(name, mode, work) {
     if (this.isClosed) return null;
     for (let tries = 0; tries < 2; tries++) {
-      this.database ??= this.open();
       try {
-        const transaction = (await this.database).transaction(name, mode);
-        const request = work(transaction.objectStore(name));
-        await new Promise((resolve, reject) =>
-          Object.assign(transaction, {
-            oncomplete: resolve,
-            onabort: () => reject(transaction.error),
-          }),
-        );
+        const request = await this.transact([name], mode, (stores) => work(stores[name]));
         return { result: request?.result };
       } catch (error) {
-        // A lost connection has these names, and so has a database that a later release has
-        // changed.
-        ignoreExpected(error, "InvalidStateError", "TransactionInactiveError", "VersionError");
-        this.database = null;
+        if (this.#isBorrowed) throw error;
+        ignoreExpected(error, ...DISCONNECTED);
+        this.#connection = null;
       }
     }
     return null;
   }
 
   async get(name, id) {
-    return (await this.run(name, "readonly", (records) => records.get(id)))?.result;
+    return (await this.#run(name, "readonly", (records) => records.get(id)))?.result;
   }
   async all(name) {
-    return (await this.run(name, "readonly", (records) => records.getAll()))?.result;
+    return (await this.#run(name, "readonly", (records) => records.getAll()))?.result;
+  }
+  async ids(name) {
+    return (await this.#run(name, "readonly", (records) => records.getAllKeys()))?.result;
   }
   async write(name, work) {
-    return Boolean(await this.run(name, "readwrite", work));
+    return Boolean(await this.#run(name, "readwrite", work));
   }
 
   // The commit lets the records arrive even if the tab closes now.

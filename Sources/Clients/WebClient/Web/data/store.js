@@ -43,7 +43,7 @@ import { Outbox } from "./outbox.js";
 import { Own } from "./own.js";
 import { Relations } from "./relations.js";
 import { Retries } from "./retries.js";
-import { Shelf } from "./shelf.js";
+import { LocalDatabase } from "./shelf.js";
 import { Users } from "./users.js";
 
 const CLOCK_SLACK_MS = 60_000; // nodes' clocks differ by less
@@ -98,7 +98,7 @@ export class Store extends EventTarget {
     this.me = session.user;
     this.stays = session.stays;
     this.hadEncryption = `magpie.encryption.${this.me.id}` in localStorage;
-    this.shelf = new Shelf(this.me.id);
+    this.shelf = new LocalDatabase(this.me.id);
     this.link = new Link(api, session, (nowMs) => this.resumeMark(nowMs));
     this.retries = new Retries(this.link);
     this.users = new Users(this);

@@ -1,5 +1,5 @@
 // The user's marks that the server does not have yet. They lie on the shelf like unsent messages,
-// and background/sender.js sends them while no page runs.
+// and background/outbox.js sends them while no page runs.
 //
 // A change has `conversation`, and is one of these:
 //
@@ -22,6 +22,9 @@ function requestFor({ read, withThreads, root, following, mention }) {
   if (root) return { method: "PATCH", place: `threads/${root}`, body: { read, following } };
   return { method: "PUT", place: "marks", body: { read, keepThreads: !withThreads } };
 }
+
+export const sendMark = (api, { change, request: { method, place, body } }, options) =>
+  api.call(method, `v1/conversations/${change.conversation}/${place}`, body, options);
 
 export class Waiting {
   #store;
@@ -76,11 +79,9 @@ export class Waiting {
   // Answers whether the record is done with. After a restore, its seqs would name other messages.
   async #sendOne(record) {
     const store = this.#store;
-    const { id, change, epoch, request } = record;
-    const path = `v1/conversations/${change.conversation}/${request.place}`;
+    const { id, change, epoch } = record;
     try {
-      if (epoch === store.epoch)
-        await store.api.call(request.method, path, request.body, { keepalive: document.hidden });
+      if (epoch === store.epoch) await sendMark(store.api, record, { keepalive: document.hidden });
     } catch (error) {
       ignoreExpected(error);
       if (!isFinal(error)) return false;

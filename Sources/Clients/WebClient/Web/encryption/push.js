@@ -1,34 +1,23 @@
 // Decrypts the message of a push in the service worker, with what the page has put into the vault
 // (vault.js). It uses no network, no page and no words.
 import { ignoreExpected } from "../data/failure.js";
+import { resultOf } from "../data/shelf.js";
 import { lineOf } from "../message/markup.js";
 import { shownMedia } from "./media.js";
 import { hashOf, openMessage } from "./message.js";
 import { fromBase64 } from "./primitives.js";
+import { Vault } from "./vault.js";
 
 const LOCK = "🔒";
 const BODY_CHARACTERS = 1000;
 
-const resultOf = (request) =>
-  new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-
-// Answers the records of the conversation's key epochs and of the sender's pin. A vault that does
-// not exist is not made.
-async function remembered(user, { conversation, from }) {
-  const request = indexedDB.open(`magpie-encryption-${user}`);
-  request.onupgradeneeded = () => request.transaction.abort();
-  const database = await resultOf(request);
-  try {
-    const transaction = database.transaction(["keyEpochs", "pins"]);
-    const get = (name, id) => resultOf(transaction.objectStore(name).get(id));
-    return await Promise.all([get("keyEpochs", conversation), get("pins", from)]);
-  } finally {
-    database.close();
-  }
-}
+// Answers the records of the conversation's key epochs and of the sender's pin.
+const remembered = (user, { conversation, from }) =>
+  new Vault(user).borrow((vault) =>
+    vault.transact(["keyEpochs", "pins"], "readonly", ({ keyEpochs, pins }) =>
+      Promise.all([keyEpochs.get(conversation), pins.get(from)].map(resultOf)),
+    ),
+  );
 
 // The server sums up a plain message in the same way.
 function summaryOf(text, [file]) {

@@ -5,9 +5,9 @@
 //   keyEpochs   {id: conversation, keyEpochs}: the newest ones with their keys, of epochs.js.
 //   pins        {id: user, identity, isVerified} and {id, hashes}, of memory.js.
 //   trust       One record for each encrypted conversation, of memory.js.
-import { Shelf } from "../data/shelf.js";
+import { LocalDatabase } from "../data/shelf.js";
 
-export class Vault extends Shelf {
+export class Vault extends LocalDatabase {
   names = ["secrets", "keyEpochs", "pins", "trust"];
   turns = new Map(); // name → the promise of the last work that waits for it
 

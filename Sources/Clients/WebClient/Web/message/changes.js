@@ -7,6 +7,7 @@
 // Histories hold only what the server has. A waiting change is laid over its message for painting.
 import { Problem } from "../data/api.js";
 import { Failure, messageOf } from "../data/failure.js";
+import { isOvertaken } from "../data/sender.js";
 import { offline } from "../data/socket.js";
 import { button } from "../parts/controls.js";
 import { tell } from "../parts/dialog.js";
@@ -140,10 +141,10 @@ export class Changes {
   }
 
   // An edit that has waited replaces that of another device only if the user tries it again.
-  async #refuseIfOvertaken(c, { id, change: { editedAtMs = Infinity, ...change } }) {
-    const { message } = (await c.history.fetch(change.fields.target)) || {};
-    if (message?.editedAtMs > editedAtMs && message.text !== change.fields.text) {
-      await this.#store.outbox.amend(id, { change });
+  async #refuseIfOvertaken(c, { id, change }) {
+    const { editedAtMs, ...forced } = change;
+    if (isOvertaken(change, (await c.history.fetch(change.fields.target))?.message)) {
+      await this.#store.outbox.amend(id, { change: forced });
       throw new Failure(t("editedMeanwhile"));
     }
   }
