@@ -1,13 +1,14 @@
 // The reader's place in the open conversation, and what counts as read.
 //
 // Only the entries around the screen are painted, however many are loaded; blank room stands for
-// the others. The place is the first entry in sight and how far down it ends; or the end, which
-// then holds whatever grows or shrinks.
+// the others. The place is the first entry in sight and how far down it ends. position.js has
+// the rules.
 import { indexOf } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { leaveMessage, place as addressed } from "../parts/address.js";
 import { attempt } from "../parts/dialog.js";
 import { $, arrange, isLookedAt, say } from "../parts/dom.js";
+import * as Position from "./position.js";
 import { linesOf, logParts } from "./timeline.js";
 
 const AROUND = 12;
@@ -27,18 +28,14 @@ export class Log {
   c = null;
 
   // The reader's place.
-  place = null; // It is {seq, bottom} when measured, {seq, share} when wanted, and null at the end.
+  position = Position.OPENED;
   top = null; // The box had this scrollTop when the place was set.
   kept = new WeakMap(); // history → {place, read} when the reader left; a restore ends both
-  moving = null; // It is truthy while the entries of another place are loading.
   fresh = null; // The line above the unread messages stands after this seq.
   caught = 0; // `catchUnread` has dealt with the messages up to this seq.
   wasRead = false;
   pointedAt = new Set(); // These seqs were touched or jumped to since the keys last moved the focus.
   lastInSight = 0; // The screen ends at this seq.
-  hasJumped = false; // The reader has gone to a message, or dealt with a mention among others.
-  hasFailed = false; // The last place that was wanted could not be loaded.
-  isHolding = false; // The end is on the screen, but what lies above it stays unread.
 
   // What is painted.
   lines = []; // These entries and folds show, of all that are loaded.
@@ -65,20 +62,25 @@ export class Log {
   open(c) {
     Object.assign(this, {
       c,
-      place: null,
+      position: Position.OPENED,
       top: null,
       fresh: c.unread ? c.read : null,
       caught: 0,
       wasRead: false,
-      moving: null,
       have: 0,
-      hasFailed: false,
-      hasJumped: false,
-      isHolding: false,
     });
     this.pointedAt.clear();
     this.unfolded.clear();
     c.history.isBeingRead = true;
+  }
+
+  // What lies at the end is not read on the way to a message. Any earlier move is given up.
+  expect(hasGoal) {
+    if (hasGoal) this.position = Position.started(this.position, {});
+    else if (this.isMoving) this.giveUp();
+  }
+  giveUp() {
+    this.position = Position.failed(this.position);
   }
 
   // Goes back to where the reader has left. Unread messages come first, and so does a message that
@@ -87,7 +89,7 @@ export class Log {
     const { history, unread, read } = this.c;
     const kept = this.kept.get(history);
     this.kept.delete(history);
-    if (kept?.place && kept.read === read && !unread && !this.moving)
+    if (kept?.place && kept.read === read && !unread && !this.isMoving)
       this.moveTo(kept.place).catch(ignoreExpected);
   }
 
@@ -96,10 +98,17 @@ export class Log {
     this.kept.set(history, { place: this.place, read });
     Object.assign(history, { context: null, isBeingRead: false });
     history.trim();
-    this.c = this.moving = null;
+    this.c = null;
+    this.position = Position.OPENED;
     this.box.replaceChildren();
   }
 
+  get place() {
+    return this.position.place;
+  }
+  get isMoving() {
+    return Position.isMoving(this.position);
+  }
   get isInSight() {
     return Boolean(this.c && this.box.offsetParent);
   }
@@ -115,15 +124,14 @@ export class Log {
 
   // ---- moving ----
 
-  // Whoever answers one message has not read those that they have jumped over.
   toEnd({ hasSent } = {}) {
     const { c } = this;
-    this.hasJumped &&= Boolean(hasSent);
-    this.isHolding = Boolean(hasSent && c.unread && (c.callsHere || this.hasJumped));
-    Object.assign(this, { place: null, top: null, moving: null, hasFailed: false });
+    const counts = { hasUnread: c.unread > 0, hasMentions: c.callsHere > 0 };
+    this.position = Position.wentToEnd(this.position, { hasSent, ...counts });
+    this.top = null;
     leaveMessage();
     c.history.context = null;
-    if (!c.history.isBehind && !this.isHolding) this.store.marks.see(c, c.history.have);
+    if (!c.history.isBehind && !this.position.isHolding) this.store.marks.see(c, c.history.have);
     this.caught = c.head;
     this.store.changed();
   }
@@ -132,23 +140,23 @@ export class Log {
   // node from there on, unless the reader has gone elsewhere meanwhile.
   async moveTo(place, wantsMessage) {
     const { history } = this.c;
-    const moving = (this.moving = {});
-    const isWanted = () => this.moving === moving;
+    const move = {};
+    const isWanted = () => this.position.move === move;
     const goal = () =>
       wantsMessage
         ? history.view.entries.find((e) => e.message && !e.isHidden && e.seq >= place.seq)
         : place;
-    this.hasFailed = true;
+    this.position = Position.started(this.position, move);
     try {
       await history.loadAround(place.seq, isWanted);
       while (isWanted() && history.context && !goal()) await history.loadNewer();
-      if (!isWanted()) return null;
-    } finally {
-      if (isWanted()) this.moving = null;
+    } catch (error) {
+      this.position = Position.failed(this.position, move);
+      throw error;
     }
+    if (!isWanted()) return null;
     const { seq } = goal() || place;
-    this.hasFailed = false;
-    this.place = { ...place, seq };
+    this.position = Position.arrived(this.position, move, { ...place, seq });
     this.top = null;
     this.paint();
     return this.nodeFrom(seq);
@@ -156,7 +164,7 @@ export class Log {
 
   jumpTo(seq) {
     this.caught = this.c.head; // A message near the end must not give way to the first unread one.
-    this.hasJumped = true;
+    this.position = Position.jumped(this.position);
     return this.moveTo({ seq, share: 0.4 });
   }
 
@@ -190,7 +198,8 @@ export class Log {
   // Opens or closes a fold, whose line stays where it is.
   toggle({ changes, isOpen }, { offsetTop, offsetHeight }) {
     for (const { seq } of changes) this.unfolded[isOpen ? "delete" : "add"](seq);
-    this.place = { seq: changes[0].seq, bottom: offsetTop + offsetHeight - this.box.scrollTop };
+    const bottom = offsetTop + offsetHeight - this.box.scrollTop;
+    this.position = Position.scrolled(this.position, { seq: changes[0].seq, bottom });
     this.top = null;
     this.paint();
   }
@@ -201,7 +210,7 @@ export class Log {
     const { c, box } = this;
     if (this.place || !c.unread || this.caught >= c.history.have || c.history.have <= c.read)
       return false;
-    if (this.isHolding) return false;
+    if (this.position.isHolding) return false;
     const first = c.history.unread()[0];
     const node = first && c.history.holdsAllAfter(c.read) && this.nodeFrom(first.seq);
     if (node?.entry === first && node?.offsetTop >= box.scrollTop) return false;
@@ -224,12 +233,15 @@ export class Log {
   }
 
   measure() {
+    this.top = this.box.scrollTop;
+    this.position = Position.scrolled(this.position, this.placeOnScreen());
+  }
+
+  placeOnScreen() {
     const { box, nodes, lines: entries } = this;
     const node =
       nodes.find((one) => one.offsetTop + one.offsetHeight > box.scrollTop) || nodes.at(-1);
-    this.top = box.scrollTop;
-    this.place = null;
-    if (!node || (!this.hasHole && this.toBottom < END_PIXELS)) return;
+    if (!node || (!this.hasHole && this.toBottom < END_PIXELS)) return null;
     const seq = Number(node.dataset.seq);
     const top = node.offsetTop - box.scrollTop;
     const bottom = top + node.offsetHeight;
@@ -242,7 +254,7 @@ export class Log {
           Math.min(entries.length - 1, indexOf(entries, seq) - Math.round(top / LINE_PIXELS)),
         )
       ];
-    this.place = guess ? { seq: guess.seq, share: 0 } : { seq, bottom };
+    return guess ? { seq: guess.seq, share: 0 } : { seq, bottom };
   }
 
   scrolled() {
@@ -253,7 +265,7 @@ export class Log {
       (!this.reachesStart && nodes[margin]?.offsetTop > box.scrollTop) ||
       (!this.reachesEnd && nodes.at(-1 - margin)?.offsetTop < box.scrollTop + box.clientHeight);
     // Back would return to the message in the address, which the reader has left far behind.
-    if (!this.moving && !box.querySelector(`[data-seq="${addressed().seq}"]`)) leaveMessage();
+    if (!this.isMoving && !box.querySelector(`[data-seq="${addressed().seq}"]`)) leaveMessage();
     if (isNearEdge(0)) this.around = 0; // the reader has outrun the painting
     if (isNearEdge(AROUND >> 1)) this.paint();
     else this.seen();
@@ -309,7 +321,7 @@ export class Log {
     this.layOut(stretch);
     this.restorePlace();
     this.loadMissing(stretch);
-    if (!this.moving && !this.isVeiled && !this.catchUnread()) this.seen();
+    if (!this.isMoving && !this.isVeiled && !this.catchUnread()) this.seen();
   }
 
   // Messages that arrive while nobody looks get the line above them.
@@ -317,7 +329,7 @@ export class Log {
     const { c } = this;
     if (c.unread && !isLookedAt() && (this.wasRead || this.fresh === null)) this.fresh = c.read;
     this.wasRead = !c.unread;
-    this.hasJumped &&= c.unread > 0;
+    if (!c.unread) this.position = Position.caughtUp(this.position);
   }
 
   // Chooses the entries of `view` to paint, `before` and `after` the place. `previous` is the one
@@ -348,7 +360,7 @@ export class Log {
     this.hasHole = Boolean(history.context);
     this.reachesStart = needsOlder && !view.moreBefore;
     this.reachesEnd = needsNewer && !this.hasHole;
-    history.isBeingRead = Boolean(this.place || this.moving);
+    history.isBeingRead = Boolean(this.place || this.isMoving);
   }
 
   // Each entry that is loaded but not painted gets a blank line.
@@ -400,10 +412,8 @@ export class Log {
     if (place && !this.isVeiled && ("share" in place || this.toBottom < END_PIXELS)) this.measure();
   }
 
-  // Read is what was on the screen of a tab that is looked at. The mark does not pass what the
-  // reader has skipped, until they reach the end. It does not do so there either after a jump, if
-  // that would take a mention out of the count unseen, or if the first unread message could not be
-  // loaded. A mention on the screen is done wherever the mark stands.
+  // Read is what was on the screen of a tab that is looked at. A mention on the screen is done
+  // wherever the mark stands.
   seen() {
     const { c, box } = this;
     if (!this.isInSight) return;
@@ -419,18 +429,20 @@ export class Log {
     const next = this.lines.find(({ message, seq }) => message && seq > c.read);
     const hasSkipped =
       (moreBefore && entries[0]?.seq > c.read + 1) || !(next?.seq >= top?.dataset.seq);
-    const isAtEnd = this.reachesEnd && last === nodes.at(-1);
-    this.isHolding =
-      isAtEnd &&
-      hasSkipped &&
-      c.unread > 0 &&
-      !this.moving &&
-      (this.hasFailed || this.hasJumped || c.mentions.hasBefore(Number(top?.dataset.seq)));
+    const screen = {
+      isAtEnd: this.reachesEnd && last === nodes.at(-1),
+      hasSkipped,
+      hasUnread: c.unread > 0,
+      hasMentionAbove: () => c.mentions.hasBefore(Number(top?.dataset.seq)),
+      last: this.lastInSight,
+      have: this.have,
+    };
+    this.position = Position.looked(this.position, screen);
     this.paintButtons();
-    if (this.moving || this.isVeiled || !this.have || !isLookedAt() || !c.history.isLoaded) return;
-    if (isAtEnd && !this.isHolding) this.store.marks.see(c, this.have);
-    else if (last && !hasSkipped)
-      this.store.marks.see(c, Math.min(this.have, Number(last.dataset.seq)));
+    if (this.isMoving || this.isVeiled || !this.have || !isLookedAt() || !c.history.isLoaded)
+      return;
+    const read = Position.readUpTo(this.position, screen);
+    if (read) this.store.marks.see(c, read);
     if (c.callsHere && top)
       this.settleMentions(nodes.slice(nodes.indexOf(top), nodes.indexOf(last) + 1));
   }
@@ -438,13 +450,14 @@ export class Log {
   settleMentions(nodes) {
     const { c } = this;
     for (const { entry } of nodes.filter((node) => node.entry && c.isCall(node.entry))) {
-      this.hasJumped = true;
+      this.position = Position.jumped(this.position);
       this.store.marks.settle(c, entry);
     }
   }
 
   paintButtons() {
-    const { c, place, isHolding } = this;
+    const { c } = this;
+    const { place, isHolding } = this.position;
     const isNearEnd = this.reachesEnd && !c.unread && this.toBottom < this.box.clientHeight;
     $("newest").hidden = !isHolding && (!place || isNearEnd);
     say($("newest-count"), c.unread && String(c.unread));

@@ -83,7 +83,7 @@ export class Pane {
     }
     this.showParts();
     this.goal = seq ? { seq, isThread } : unreadFrom && { seq: unreadFrom, isUnreadFrom: true };
-    this.log.moving = Boolean(this.goal); // what lies at the end is not read on the way
+    this.log.expect(Boolean(this.goal));
     this.log.resume();
     this.composer.paint(this.selection.isOn);
     this.store.changed();
@@ -107,7 +107,7 @@ export class Pane {
       if (goal === this.goal) this.goal = 0;
       if (!isThere) tell(t("messageIsGone"), t("messageIsGoneWhy"));
     } catch (problem) {
-      if (goal === this.goal) Object.assign(this.log, { moving: null, hasFailed: true });
+      if (goal === this.goal) this.log.giveUp();
       if (problem.code !== "offline") tell(t("thatDidNotWork"), messageOf(problem));
     }
   }
