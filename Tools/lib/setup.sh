@@ -15,7 +15,7 @@ fi
 
 # Debian's packages by purpose. The first list is all that a build needs.
 packages=(git pkg-config binutils libc6-dev libgcc-12-dev libstdc++-12-dev libssl-dev liblz4-dev libzstd-dev libstemmer-dev libxxhash-dev libmimalloc-dev zlib1g-dev unicode-data bzip2 esbuild)
-test_packages=(openssl pebble python3 python3-venv xz-utils)
+test_packages=(nodejs openssl pebble python3 python3-venv xz-utils)
 smoke_packages=(python3 procps)
 released_packages=(xz-utils)
 outside_packages=(openssl util-linux nginx apache2-bin media-types chromium ffmpeg libheif-examples libimage-exiftool-perl faketime gcc zbar-tools oathtool iproute2 prometheus-alertmanager curl)

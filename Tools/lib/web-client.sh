@@ -17,6 +17,7 @@ scripts='' workers='' sheets='' others=''
 for path; do
     case $path in
     *[!A-Za-z0-9._/@-]*) fail "$PWD/$path: a URL would have to escape this name" ;;
+    package.json) ;; # It tells the tests' Node.js that the scripts are modules.
     background/*.js) ;; # It is served as a part of the workers.
     worker.js | *-worker.js) workers="$workers $path" ;;
     *.js) scripts="$scripts $path" ;;
