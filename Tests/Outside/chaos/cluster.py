@@ -6,22 +6,21 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import time
 import urllib.error
 import urllib.request
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+
 from network import call
+from node_process import FAKETIME, NodeProcess
 from zone_network import ZoneNetwork
 
 NODES = (1, 2, 3)
 SHARDS = 4  # of data
-FAKETIME = [Path(p) for p in ("/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1")]
 DISK_MEGABYTES = 1024  # of the node whose disk can be filled; a sparse file
-
-
-def faketime():
-    return next((p for p in FAKETIME if p.exists()), None)
 
 
 def http(method, url, body=None, token=None, timeout=5.0):
@@ -47,79 +46,55 @@ def parsed(body):
         return {"text": body.decode(errors="replace")[:200]}
 
 
-
-class Node:
-    """One node. `wanted` says whether it ought to run; the supervisor of a run looks after that."""
+class ChaosNode(NodeProcess):
+    """A node in the run's network. `wanted` says whether it ought to run; the supervisor of a run looks after that."""
 
     def __init__(self, number, directory, binary, network):
-        self.number, self.directory, self.binary, self.network = number, directory, binary, network
-        self.data = directory / f"node-{number}"
-        self.config = directory / f"node-{number}.json"
-        self.log = directory / f"node-{number}.log"
-        self.process = None
+        super().__init__(directory, number, binary)
+        self.network = network
         self.wanted = False
         self.excuse = None  # why it may stop by itself just now
         self.is_halted = False  # stopped by itself, and was excused
         self.starts = 0
-
-    def __str__(self):
-        return f"node {self.number}"
 
     @property
     def url(self):
         return self.network.url(self.number)
 
     def configure(self):
-        """Writes its settings."""
+        """Gives it its addresses, which the network has once it is open."""
         members = [{"number": n, "peer": self.network.peer(n), "url": self.network.url(n)} for n in NODES]
-        settings = {}
         if isinstance(self.network, ZoneNetwork):
-            settings["heartbeat"] = 3
+            self.settings["heartbeat"] = 3
             members = [member | {"zone": f"zone-{member['number']}"} for member in members]
         cluster = {"name": "chaos", "number": self.number, "nodes": members, "tls": False}
         if listen := self.network.peer_listen(self.number):
             cluster["peerListen"] = listen
-        self.config.write_text(json.dumps({
-            "data": str(self.data), "listen": self.network.listen(self.number), "publicUrl": self.url,
-            "registration": "open", "rateLimits": False, "memory": 64, "shards": SHARDS, "cluster": cluster, **settings}, indent=1))
+        self.settings |= {"listen": self.network.listen(self.number), "publicUrl": self.url, "shards": SHARDS, "cluster": cluster}
 
     def start(self, clock=None):
         """Starts it, with a clock that is `clock` seconds off."""
-        environment = dict(os.environ)
-        if clock:
-            environment |= {"LD_PRELOAD": str(faketime()), "FAKETIME": f"{clock:+d}s", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-        with open(self.log, "ab") as log:
-            log.write(f"--- start {self.starts} at {time.strftime('%H:%M:%S')}\n".encode())
-            log.flush()
-            self.process = subprocess.Popen(
-                # Without env before it, faketime would hide a Swift program's arguments from it.
-                [*self.network.inside(self.number), "env", str(self.binary), "serve", "--config", str(self.config), "--log-level", "info"],
-                stdout=log, stderr=log, stdin=subprocess.DEVNULL, env=environment, start_new_session=True)
+        variables = {"LD_PRELOAD": str(FAKETIME), "FAKETIME": f"{clock:+d}s", "FAKETIME_DONT_FAKE_MONOTONIC": "1"} if clock else {}
+        with open(self.log, "a") as log:
+            log.write(f"--- start {self.starts} at {time.strftime('%H:%M:%S')}\n")
+        self.launch(variables, "--log-level", "info", within=self.network.inside(self.number), stdin=subprocess.DEVNULL, start_new_session=True)
         self.starts += 1
         self.wanted = True
 
     def kill(self):
         self.wanted = False
-        if self.process:
-            self.process.send_signal(signal.SIGKILL)
-            self.process.wait()
+        super().kill()
 
     async def stop(self, patience=30):
         """SIGTERM; the exit code, or None when it did not end."""
         self.wanted = False
-        self.process.send_signal(signal.SIGTERM)
+        self.signal(signal.SIGTERM)
         end = time.monotonic() + patience
         while time.monotonic() < end:
             if (code := self.process.poll()) is not None:
                 return code
             await asyncio.sleep(0.05)
         return None
-
-    def signal(self, which):
-        self.process.send_signal(which)
-
-    def is_running(self):
-        return self.process is not None and self.process.poll() is None
 
     def tail(self, lines=12):
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:])
@@ -165,7 +140,7 @@ class Cluster:
     def __init__(self, directory, binary, network, small_disk):
         """`small_disk` is the number of the node whose data lies on a disk of its own, or None."""
         self.network = network
-        self.nodes = [Node(n, directory, binary, network) for n in NODES]
+        self.nodes = [ChaosNode(n, directory, binary, network) for n in NODES]
         self.small = self.nodes[small_disk - 1] if small_disk else None
         self.directory = directory
 
@@ -187,7 +162,7 @@ class Cluster:
     def upgrade(self, binary):
         """All nodes are stopped: from now on they are this program."""
         for node in self.nodes:
-            node.binary = binary
+            node.program = binary
             node.start()
 
     async def close(self, is_kept):
@@ -218,6 +193,10 @@ class Cluster:
             if lack := await node.lack():
                 return lack
         return None
+
+
+def has_faketime():
+    return FAKETIME is not None
 
 
 def can_mount():

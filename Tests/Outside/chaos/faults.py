@@ -4,7 +4,7 @@ import asyncio
 import os
 import signal
 
-from cluster import NODES, can_mount, faketime
+from cluster import NODES, can_mount, has_faketime
 
 # As `--faults` takes them. With those of the second line there is no majority for a while.
 KINDS = (
@@ -22,7 +22,7 @@ class Faults:
     def missing(self, kind):
         """What this machine lacks for a kind of fault, or nothing."""
         if kind == "clock":
-            return None if faketime() else "faketime is not installed"
+            return None if has_faketime() else "faketime is not installed"
         if kind == "full":
             return can_mount()
         return None

@@ -32,7 +32,7 @@ class ZoneTrial:
     async def admin(self, *words):
         node = self.nodes[0]
         access = ["--url", node.url, "--token-file", node.data / "operator-token"]
-        done = await asyncio.to_thread(call, node.binary, "admin", *words, *access, check=False)
+        done = await asyncio.to_thread(call, node.program, "admin", *words, *access, check=False)
         if done.returncode != 0:
             self.history.broken(f"magpie admin {' '.join(words)}: {done.stderr}")
         return done.stdout

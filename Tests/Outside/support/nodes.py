@@ -2,18 +2,16 @@
 
 import atexit
 import functools
-import json
-import os
 import shutil
 import subprocess
 import tempfile
 from pathlib import Path
 from typing import Any
 
+from node_process import FAKETIME, NodeProcess
 from people import Site
 from servers import BINARIES, await_acquainted, free_port, listens, wait_until
 
-FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 REAL_TIMERS = """
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -37,24 +35,17 @@ def real_timers() -> Path:
     return library
 
 
-class Node:
-    """One `magpie serve` with a settings file."""
+class Node(NodeProcess):
+    """A node on free loopback ports, and what tests ask of it."""
 
     def __init__(self, folder: Path, number: int) -> None:
-        self.number, self.port, self.peer_port = number, free_port(), free_port()
+        super().__init__(folder, number, BINARIES / "magpie")
+        self.port, self.peer_port = free_port(), free_port()
         self.site = Site(f"http://127.0.0.1:{self.port}")
-        self.data, self.log = folder / f"node-{number}", folder / f"node-{number}.log"
-        self.clock, self.program = folder / "clock", BINARIES / "magpie"
-        self.settings: dict[str, Any] = {
-            "data": str(self.data),
-            "listen": f"127.0.0.1:{self.port}",
-            "memory": 64,
-            "rateLimits": False,
-            "registration": "open",
-        }
+        self.clock = folder / "clock"
+        self.settings["listen"] = f"127.0.0.1:{self.port}"
         self.variables: dict[str, str] = {}
         self.has_real_clock = False
-        self.process: subprocess.Popen[bytes] | None = None
 
     def clock_variables(self) -> dict[str, str]:
         """The environment that gives a process this node's clock."""
@@ -69,24 +60,13 @@ class Node:
 
     def start(self) -> None:
         """Starts it, without waiting."""
-        file = self.data.with_suffix(".json")
-        file.write_text(json.dumps(self.settings))
-        clock = {} if self.has_real_clock else self.clock_variables()
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen(
-                # faketime's first process changes its environment, which hides a Swift
-                # program's arguments from it.
-                ["env", str(self.program), "serve", "--config", str(file)],
-                stdout=log,
-                stderr=log,
-                env=os.environ | clock | self.variables,
-            )
+        self.launch(({} if self.has_real_clock else self.clock_variables()) | self.variables)
 
     def await_ready(self) -> None:
         """Waits until it serves."""
 
         def is_ready() -> bool:
-            assert self.process and self.process.poll() is None, "it has ended"
+            assert self.is_running(), "it has ended"
             return listens(self.port) and self.site.call("GET", "/readyz").status == 200
 
         try:
@@ -98,15 +78,6 @@ class Node:
     def await_acquainted(self) -> None:
         """Waits until it has heard that all nodes serve. Until then, it names other home nodes."""
         await_acquainted(self.site)
-
-    def kill(self) -> None:
-        """As kill -9."""
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-            for left in Path("/dev/shm").glob(f"*faketime_s??_{self.process.pid}"):
-                left.unlink()
-        self.process = None
 
     def restart(self, *, wiped: bool = False) -> None:
         """Kills it and waits until it serves again, perhaps with an empty disk."""

@@ -1,11 +1,9 @@
 """A cluster whose nodes have labels, and whose configuration files change as the manual says."""
 
 import json
-import os
 import re
 import secrets
 import shutil
-import subprocess
 import threading
 import uuid
 from collections.abc import Callable, Iterator
@@ -27,7 +25,7 @@ class ZoneNode(Node):
 
     def __init__(self, folder: Path, number: int, **labels: object) -> None:
         super().__init__(folder, number)
-        self.labels = labels
+        self.labels, self.has_real_clock = labels, True
         self.peer = f"127.0.0.1:{self.peer_port}"
         self.settings["backups"] = "off"
 
@@ -35,16 +33,6 @@ class ZoneNode(Node):
     def addresses(self) -> list[str]:
         """The options that name it to add-node and replace-node."""
         return ["--node", str(self.number), "--peer", self.peer, "--node-url", self.site.url]
-
-    def start(self) -> None:
-        """Starts it, without waiting."""
-        file = self.data.with_suffix(".json")
-        file.write_text(json.dumps(self.settings))
-        with self.log.open("ab") as log:
-            command = [str(self.program), "serve", "--config", str(file)]
-            self.process = subprocess.Popen(
-                command, stdout=log, stderr=log, env=os.environ | self.variables
-            )
 
     def stop(self) -> None:
         """As systemctl stop."""
