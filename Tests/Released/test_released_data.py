@@ -1,7 +1,5 @@
 """What users stored with a released version opens whole, and takes new messages."""
 
-import json
-import lzma
 import tempfile
 import time
 from collections.abc import Iterator
@@ -11,44 +9,17 @@ from typing import Any
 
 import pytest
 import released_sealed
-import released_story
 import released_threads
 from make_release import read
+from released_answers import differences, stored_reads
 from released_client import Session, User, new_cid, request
 from released_processes import Process, require_free_cluster_ports, run, serve, stored_node, unpack
-from released_versions import CLUSTER_SIZES, HERE, PASSPHRASE, VERSIONS
+from released_versions import CLUSTER_SIZES, PASSPHRASE, VERSIONS
 
 # test_released_replay.py opens the rest.
 STORED = [
     (version, name) for version, names in VERSIONS.items() for name in names if name != "replayed"
 ]
-# JSON frames may leave out a field that has such a value.
-DEFAULTS: tuple[object, ...] = ("", 0, "0", False, None, [], {})
-
-
-def differences(then: Any, now: Any, where: str) -> Iterator[str]:
-    """Where today's answer differs from the released one. A new field is no difference."""
-    if isinstance(then, dict) and isinstance(now, dict):
-        for key, value in then.items():
-            if key in released_story.VOLATILE:
-                continue
-            if key in now:
-                yield from differences(value, now[key], f"{where}.{key}")
-            elif value not in DEFAULTS:
-                yield f"{where}.{key} is gone"
-    elif isinstance(then, list) and isinstance(now, list):
-        if len(then) != len(now):
-            yield f"{where}: {len(then)} items then, {len(now)} now"
-            return
-        for index, (old, new) in enumerate(zip(then, now)):
-            yield from differences(old, new, f"{where}[{index}]")
-    elif then != now:
-        yield f"{where}: {str(then)[:80]!r} then, {str(now)[:80]!r} now"
-
-
-def stored_reads(version: str, name: str) -> Any:
-    """What the released version answered."""
-    return json.loads(lzma.decompress((HERE / version / f"{name}.json.xz").read_bytes()))
 
 
 @pytest.fixture

@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 from make_release import read
+from released_answers import differences, stored_reads
 from released_processes import binary, require_free_cluster_ports, run, stored_node, unpack
 from released_versions import VERSIONS
 from servers import wait_until
-from test_released_data import differences, stored_reads
 
 
 def verify(*arguments: str | Path) -> list[Any]:

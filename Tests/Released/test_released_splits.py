@@ -8,6 +8,7 @@ from contextlib import ExitStack, suppress
 import pytest
 from make_release import read
 from people import LiveSocket, Site
+from released_answers import differences, stored_reads
 from released_client import User, new_cid, request
 from released_processes import (
     free_port,
@@ -19,7 +20,6 @@ from released_processes import (
 )
 from released_versions import VERSIONS
 from servers import wait_until
-from test_released_data import differences, stored_reads
 from zones import meanwhile
 
 

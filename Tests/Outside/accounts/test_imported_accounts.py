@@ -3,10 +3,10 @@
 from functools import partial
 from pathlib import Path
 
+from imports import company, fresh, sees
 from keeping import magpie
 from rooms import Caller, Member
 from servers import Service, wait_until
-from test_import_people import company, fresh, sees
 
 
 def test_each_node_shows_an_account_to_the_same_people(

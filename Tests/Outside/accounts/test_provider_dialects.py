@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from conftest import Serve, StartNodes
 from provider import CLIENT, SECRET, Account, Provider
+from provider_visits import OFTEN, Visit, await_checks, await_signed_out, sign_in, warnings
 from rooms import Member
 from servers import Program, wait_until
-from test_provider import OFTEN, Visit, await_checks, await_signed_out, sign_in, warnings
 
 pytestmark = pytest.mark.slow
 

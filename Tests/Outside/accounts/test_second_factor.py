@@ -12,16 +12,14 @@ import pytest
 from bots import Bot
 from conftest import Keep, Serve, StartNodes
 from guarded import FACTOR, Guarded
-from keeping import admin, back_up, magpie, restored
+from imports import bring, chat_of_two, links_in, take_over
+from keeping import admin, back_up, magpie, operator_of, restored, upgrade
 from people import PASSWORD, Answer, Site
 from provider import Provider
+from provider_visits import sign_in as sign_in_by_provider
 from rooms import Caller, Member
 from servers import BINARIES, wait_until
 from swift_user import SwiftUser
-from test_import import bring, chat_of_two, links_in, take_over
-from test_provider import sign_in as sign_in_by_provider
-from test_recovery import upgrade
-from test_restoring import operator_of
 
 
 def refusal(answer: Answer) -> tuple[int, str]:

@@ -1,9 +1,8 @@
 """What the commands that destroy data say about accounts before they ask."""
 
 from conftest import StartNodes
-from keeping import admin, magpie
+from keeping import admin, magpie, upgrade
 from rooms import Member
-from test_recovery import upgrade
 
 
 def test_the_only_operator_is_named(start_nodes: StartNodes) -> None:

@@ -4,11 +4,11 @@ from collections.abc import Callable
 
 import pytest
 from bots import Bot, post
+from guarded import Guarded
 from keeping import magpie
 from people import PASSWORD, Site
 from rooms import Caller, Member
 from servers import Service
-from test_second_factor import Guarded
 
 
 def works(site: Site, code: str) -> bool:

@@ -13,8 +13,7 @@ from functools import partial
 import pytest
 from keeping import Chat, admin
 from servers import wait_until
-from test_splits import found
-from test_spread import await_plan, grow
+from sharding import await_plan, found, grow
 from zones import meanwhile, send
 
 pytestmark = [pytest.mark.slow, pytest.mark.timed]

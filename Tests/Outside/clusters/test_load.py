@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import subprocess
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -14,18 +13,8 @@ import pytest
 from conftest import Serve, StartNodes
 from people import PASSWORD, Site
 from rooms import Caller, Member
-from servers import BINARIES, ROOT, wait_until
+from servers import BINARIES, RULES, output, wait_until
 from tabs import Tabs, go_to, sees
-
-RULES = ROOT / "Tools" / "packaging" / "prometheus-rules.yaml"
-
-
-def output(*command: object) -> str:
-    """Runs a program that must succeed, and returns what it prints."""
-    words = [str(word) for word in command]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout
 
 
 def test_hot_names_the_conversation_of_a_skewed_load(serve: Serve) -> None:

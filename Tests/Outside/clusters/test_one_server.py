@@ -12,9 +12,9 @@ from json_socket import JSONSocket
 from keeping import MB, Chat, admin, await_log, magpie
 from people import PASSWORD, Site
 from provider import CLIENT, SECRET, Provider
+from provider_visits import await_checks, await_signed_out, sign_in
 from rooms import Member
 from servers import BINARIES, free_port, wait_until
-from test_provider import await_checks, await_signed_out, sign_in
 from zones import send
 
 

@@ -10,14 +10,8 @@ from ailments import Disk, Line
 from keeping import Chat, admin, await_log
 from rooms import Member
 from servers import free_port, wait_until
-from test_spread_rows import chat_in, spread
+from sharding import chat_in, enlist, spread
 from zones import ZoneNode, meanwhile, send
-
-
-def enlist(zones, count, **settings):
-    for number in range(1, count + 1):
-        zones.enlist(number).settings.update(settings)
-    return list(zones.nodes)
 
 
 def is_ready(node):

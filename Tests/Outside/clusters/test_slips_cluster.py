@@ -10,12 +10,11 @@ from typing import Any
 import pytest
 from conftest import StartNodes
 from halfway import Kill, damaged, digest, interrupt, killing
-from keeping import Chat, admin, await_log, magpie
+from keeping import Chat, admin, await_log, await_voters, magpie
 from machine import Machine
 from nodes import Node
 from rooms import Caller
 from servers import wait_until
-from test_recovery import await_voters
 
 # ---- setup ----
 

@@ -11,30 +11,16 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from bots import Bot, EventServer
-from keeping import Chat, admin, back_up, magpie, texts
+from keeping import Chat, admin, back_up, magpie, texts, upgrade
 from keyholders import Keyholder
 from places import flip
 from push_service import PushService
 from rooms import Member
 from servers import BINARIES, wait_until
-from test_recovery import upgrade
+from sharding import HALF, found, split
 
-HALF = 8_192
 # The keyspace of the shards' own tables.
 META = 9
-
-
-def found(zones, count, **settings):
-    for number in range(1, count + 1):
-        zones.enlist(number).settings.update(settings)
-    if count == 1:
-        del zones.nodes[0].settings["cluster"]
-    zones.start()
-    return list(zones.nodes)
-
-
-def split(node, shard=1, slot=HALF, status=0):
-    return admin(node, "split", "--shard", str(shard), "--slot", str(slot), status=status)
 
 
 def is_upper(identifier):

@@ -3,14 +3,13 @@
 import random
 import shutil
 import time
-from collections import Counter
 
 import pytest
 from keeping import Chat, admin, back_up, magpie, post, restored
 from rooms import Member
 from servers import wait_until
+from sharding import await_plan, found, grow
 from tabs import go_to, sees
-from test_splits import found
 from zones import meanwhile, send
 
 pytestmark = pytest.mark.slow
@@ -49,29 +48,6 @@ class Album:
     def read_all(self, site):
         for number in range(len(self.files)):
             self.read(site, number)
-
-
-def grow(zones, *numbers):
-    for node in [zones.enlist(number) for number in numbers]:
-        node.start()
-        admin(zones.nodes[0], "add-node", *node.addresses)
-    zones.start()
-
-
-def await_plan(nodes):
-    """Waits until these nodes, and no others, have sets, and nothing is left to do."""
-    seen = {}
-
-    def is_done():
-        seen.update(nodes[0].read("/admin/plan"))
-        holders = Counter(number for share in seen["files"] for number in share["nodes"])
-        return not seen["steps"] and sorted(holders) == [node.number for node in nodes]
-
-    try:
-        wait_until(is_done, "the files are spread", 400)
-    except AssertionError as error:
-        error.add_note(str(seen))
-        raise
 
 
 def await_copies(album, nodes, copies):

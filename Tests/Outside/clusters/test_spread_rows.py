@@ -2,17 +2,16 @@
 
 import random
 import secrets
-import uuid
 
 import pytest
-from keeping import Chat, admin, grep, post, texts
+from keeping import admin, grep, post, texts
 from playwright.sync_api import expect
-from rooms import Caller, Member
+from retaining import await_empty, retained
+from rooms import Member
 from servers import wait_until
-from spread import await_spread, shards_at
+from sharding import chat_in, found, group_in, is_in, spread
+from spread import shards_at
 from tabs import is_listed, row, write
-from test_retention import await_empty, retained
-from test_splits import found
 from zones import meanwhile, send
 
 pytestmark = pytest.mark.slow
@@ -20,31 +19,6 @@ IS_SHELVED = """async ([user, room]) => {
     const { LocalDatabase } = await import("./data/shelf.js");
     return Boolean(await new LocalDatabase(user).get("conversations", room));
 }"""
-
-
-def spread(nodes):
-    admin(nodes[0], "placement", "set", "--learners", "off")
-    operator = Caller(nodes[0].site, (nodes[0].data / "operator-token").read_text().strip())
-    return await_spread(operator, [node.site for node in nodes])
-
-
-def is_in(shard, room):
-    return shard["slots"][0] <= uuid.UUID(room).int >> 114 <= shard["slots"][1]
-
-
-def chat_in(shard, site):
-    while not is_in(shard, (chat := Chat(site)).room):
-        pass
-    return chat
-
-
-def group_in(shard, owner, other, title):
-    while not is_in(shard, room := owner.group()):
-        pass
-    owner.configure(room, title=title)
-    owner.add(room, other)
-    other.await_listed(room)
-    return room
 
 
 def holders(nodes, text):

@@ -10,8 +10,7 @@ import pytest
 from keeping import admin, back_up, magpie, restored, texts
 from rooms import Member
 from servers import BINARIES, wait_until
-from test_splits import found, split
-from test_spread_rows import spread
+from sharding import found, split, spread
 
 pytestmark = pytest.mark.slow
 

@@ -11,8 +11,7 @@ from nodes import Nodes
 from people import PASSWORD, Site
 from rooms import Member
 from servers import wait_until
-from test_splits import found, split
-from test_spread_rows import group_in, spread
+from sharding import found, group_in, split, spread
 
 
 def lone_shard(nodes, shards):

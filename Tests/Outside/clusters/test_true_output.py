@@ -8,10 +8,7 @@ import pytest
 from ailments import Disk, Line
 from keeping import Chat, admin, await_log
 from servers import free_port, wait_until
-from test_sick_nodes import enlist
-from test_splits import found
-from test_spread import await_plan
-from test_spread_rows import spread
+from sharding import await_plan, enlist, found, spread
 
 
 def states(node):

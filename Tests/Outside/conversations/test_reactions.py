@@ -1,19 +1,7 @@
 """Emoji on messages."""
 
-import uuid
-from typing import Any
-
 from people import Site
-from rooms import Member
-
-
-def react(person: Member, room: str, seq: int, emoji: str, *, remove: bool = False) -> Any:
-    """What the server answers to a reaction."""
-    live = person.connect()
-    change = {"conversation": room, "target": str(seq), "cid": str(uuid.uuid4()), "emoji": emoji}
-    answer = live.ask({"react": {**change, "remove": remove}})
-    live.close()
-    return answer
+from rooms import Member, react
 
 
 def test_reactions(sites: list[Site]) -> None:

@@ -1,29 +1,16 @@
 """What people type, paste and mean, and what a search finds of it."""
 
 from datetime import UTC, date, datetime, timedelta
-from typing import Any
-from urllib.parse import urlencode
 
 import pytest
 from people import Site
-from rooms import Member
+from rooms import Member, hits, search
 
 
 @pytest.fixture(scope="module")
 def ada(sites: list[Site]) -> Member:
     """Somebody with a conversation for each test."""
     return Member(sites[0])
-
-
-def search(person: Member, query: str, room: str, **fields: object) -> Any:
-    """What the search box of a conversation answers."""
-    asked = urlencode({"q": query, "conversation": room, "limit": 100, **fields})
-    return person.get(f"/v1/search?{asked}")
-
-
-def hits(answer: Any) -> list[str]:
-    """The texts found, the oldest first."""
-    return [hit["entry"]["message"].get("text", "") for hit in reversed(answer.get("hits", []))]
 
 
 LETTERS = [

@@ -9,8 +9,7 @@ from pathlib import Path
 import pytest
 import snowballstemmer
 from people import Site
-from rooms import Member
-from test_search import hits, search
+from rooms import Member, hits, search
 
 EXAMPLES = [
     ("en", "The invoices are overdue", ["invoice overdue", "overdue invoice", "invoi* overdue"]),

@@ -15,6 +15,7 @@ from encrypting import message, open_conversation, open_details, phrase_of, unlo
 from encryption_formats import b64, flipped, unb64
 from go_between import COMPLAINTS
 from keyholders import Keyholder
+from old_clients import PROXY, await_stored, renew_worker, unpack_released_client
 from pairs import Pair, saved
 from people import Site
 from playwright.sync_api import Browser, expect
@@ -23,10 +24,9 @@ from push_service import PushService
 from rooms import Caller
 from screens import Screens
 from servers import Server, free_port, wait_until
+from swift_user import Device as Program
+from swift_user import go_offline
 from tabs import Tabs, confirm, enter, is_listed, press
-from test_swift_encryption import Device as Program
-from test_swift_outbox import go_offline
-from test_web_upgrade import PROXY, await_stored, renew_worker, unpack_released_client
 from week import Device, Record
 
 pytestmark = pytest.mark.slow

@@ -17,9 +17,9 @@ from keyholders import Keyholder
 from nodes import Node
 from playwright.sync_api import Page, expect
 from push_service import Inbox, PushService
+from retaining import holders
 from servers import wait_until
 from tabs import Tabs, confirm, write
-from test_retention import holders
 
 KINDS = ("text", "edit", "draft", "file", "name", "forward", "search")
 Words = dict[str, str]

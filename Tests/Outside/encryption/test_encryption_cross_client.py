@@ -15,8 +15,8 @@ from encrypting import await_decrypting_worker, open_conversation
 from playwright.sync_api import expect
 from rooms import Member
 from servers import Server
+from swift_user import PIECE, Device
 from tabs import Tabs, write
-from test_swift_encryption import PIECE, Device
 
 SEED = int(os.environ.get("MAGPIE_SEED", random.randrange(1 << 32)))
 LETTERS = 'abcXYZ019 "\\/{}<&\n\t\x01\u2028üß喜鹊שלום🐦\u0301'

@@ -11,13 +11,12 @@ from conftest import StartNodes
 from encryption_formats import PIECE_BYTES, b64, encrypt_file, file_digest, unb64
 from histories import bring, whatsapp
 from keeping import back_up, download, entries, grep, restored
+from key_epochs import SENT, STALE, place, trio, unchanged, write_under
 from keyholders import IDENTITIES, Keyholder
 from people import PASSWORD, Site
 from push_service import PushService
-from rooms import Caller
+from rooms import Caller, react
 from servers import wait_until
-from test_encryption_server import SENT, STALE, place, trio, unchanged, write_under
-from test_reactions import react
 
 
 def test_reactions_pins_marks_and_typing_are_as_before(sites: list[Site]) -> None:

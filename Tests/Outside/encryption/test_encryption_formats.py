@@ -1,7 +1,6 @@
 """The Python formats, on which the other tests of encryption rely, agree with the vectors."""
 
 import hashlib
-import json
 from collections.abc import Callable
 from typing import Any
 
@@ -18,10 +17,7 @@ from encryption_formats import (
     safety_number,
     signed_record,
 )
-from servers import ROOT
-
-[FILE] = (ROOT / "Tests/Clients/MagpieEncryptionTests/Vectors").glob("*.json")
-VECTORS = json.loads(FILE.read_text())
+from encryption_vectors import VECTORS
 
 
 def raw(vector: dict[str, str], *names: str) -> list[bytes]:

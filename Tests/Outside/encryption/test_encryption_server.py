@@ -1,57 +1,30 @@
 """The routes, codes and rules of end-to-end encryption, seen by a client in Python."""
 
 import os
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 from dataclasses import replace
 
 import pytest
 from conftest import Serve, StartNodes, one_node
 from encryption_formats import Keys, b64, flipped, signed_record, unb64
-from keyholders import IDENTITIES, Body, HeldEpoch, Keyholder, identity_body, new_cid
-from people import PASSWORD, Answer, Site
+from key_epochs import (
+    CONFLICT,
+    DONE,
+    REPEATED,
+    SENT,
+    STALE,
+    outcome,
+    place,
+    trio,
+    unchanged,
+    write_under,
+)
+from keyholders import IDENTITIES, Body, Keyholder, identity_body, new_cid
+from people import PASSWORD, Site
 from rooms import Caller, Member
 from servers import Server, wait_until
 
 INVALID, DENIED, MISSING = (400, "invalid_argument"), (403, "permission_denied"), (404, "not_found")
-CONFLICT, STALE = (409, "conflict"), (409, "stale_key_epoch")
-DONE, SENT, REPEATED = (204, ""), (201, ""), (200, "")
-Trio = tuple[Keyholder, Keyholder, Keyholder]
-
-
-def outcome(answer: Answer) -> tuple[int, str]:
-    """The status, and the code of a refusal."""
-    return answer.status, answer.json()["code"] if answer.status >= 400 else ""
-
-
-def trio(sites: list[Site]) -> Trio:
-    """Three people with identities, each at a node of their own."""
-    ann, bob, carl = (Keyholder(site).set_up() for site in sites)
-    return ann, bob, carl
-
-
-def place(room: str) -> str:
-    """The address of a conversation."""
-    return f"/v1/conversations/{room}"
-
-
-@contextmanager
-def unchanged(member: Keyholder, room: str) -> Iterator[None]:
-    """Meanwhile, the conversation gets no entry, no member and no key."""
-
-    def state() -> object:
-        view = member.get(place(room))
-        return view["head"], view.get("encryption"), member.roles(room), member.key_epochs(room)
-
-    before = state()
-    yield
-    assert state() == before
-
-
-def write_under(held: HeldEpoch, writer: Keyholder) -> tuple[int, str]:
-    """What becomes of a new message under a key epoch."""
-    return outcome(writer.post(held.epoch.conversation, held.send(writer.keys, "Hello")))
 
 
 # ---- identities ----

@@ -5,11 +5,10 @@ from pathlib import Path
 import pytest
 from conftest import StartNodes
 from encryption_formats import b64
-from keeping import back_up, magpie
+from keeping import back_up, magpie, upgrade
+from key_epochs import REPEATED, SENT, STALE, outcome, trio, write_under
 from keyholders import IDENTITIES, Keyholder
 from people import Site
-from test_encryption_server import REPEATED, SENT, STALE, outcome, trio, write_under
-from test_recovery import upgrade
 
 
 def test_new_keys_end_the_key_epoch_without_any_renewal(sites: list[Site]) -> None:

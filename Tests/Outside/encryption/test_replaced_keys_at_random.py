@@ -20,8 +20,8 @@ from keeping import back_up, entries, magpie
 from keyholders import Keyholder
 from nodes import Node
 from servers import wait_until
+from swift_user import Device
 from tabs import Tabs, await_worker, confirm, enter, go_to
-from test_swift_encryption import Device
 
 pytestmark = pytest.mark.slow
 

@@ -3,58 +3,16 @@
 import filecmp
 import os
 from pathlib import Path
-from typing import Any
 
 import pytest
 from conftest import Keep, StartNodes
 from encrypting import phrase_of, secret_of
 from keeping import back_up, download, magpie
 from keyholders import Keyholder
+from nodes import frozen
 from people import PASSWORD
-from rooms import Member
 from servers import Server
-from swift_user import SwiftUser
-from test_swift_files import peak_megabytes
-from test_swift_nodes import frozen
-
-PIECE = 1 << 20
-
-
-class Device(SwiftUser):
-    """A connected program with encryption. Another one with the same folder is its next run."""
-
-    def __init__(self, person: Member, folder: Path, keep: Keep, *urls: str) -> None:
-        self.folder = folder
-        folder.mkdir(exist_ok=True)
-        stores = ["--keys", str(folder / "keys"), "--outbox", str(folder / "outbox")]
-        super().__init__(person, list(urls) or [person.site.url], folder, *stores)
-        keep(self)
-        self.await_events("connected")
-
-    def set_up(self) -> str:
-        """The recovery phrase."""
-        return str(self.do("setUp")["text"])
-
-    def send(self, room: str, text: str, **fields: object) -> int:
-        """The seq of a new message."""
-        return int(self.do("send", conversation=room, text=text, **fields)["seq"])
-
-    def refusal(self, order: str, room: str, **fields: object) -> str | None:
-        """The code with which an order fails."""
-        return self.outcome(self.begin(order, conversation=room, **fields)).get("code")
-
-    def read(self, room: str) -> list[dict[str, Any]]:
-        """The messages of a conversation."""
-        return list(self.do("read", conversation=room)["messages"])
-
-    def texts(self, room: str) -> list[str]:
-        """What they say."""
-        return [one["text"] for one in self.read(room)]
-
-    def file(self, room: str, seq: int) -> bytes:
-        """The first file of a message."""
-        self.do("save", conversation=room, seq=seq, path=str(self.folder / "saved"))
-        return (self.folder / "saved").read_bytes()
+from swift_user import PIECE, Device, SwiftUser, peak_megabytes
 
 
 def test_swift_and_python_read_each_other(server: Server, own_folder: Path, keep: Keep) -> None:

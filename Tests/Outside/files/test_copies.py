@@ -11,23 +11,9 @@ from conftest import StartNodes
 from nodes import Node, Nodes
 from rooms import Member
 from servers import BINARIES, wait_until
+from uploads import KIND, MB, load, post
 
-MB = 1 << 20
-KIND = "application/octet-stream"
 SIZES = [0, 1, 70_000, MB, MB + 1, 5 * MB]
-
-
-def post(member: Member, room: str, content: bytes) -> int:
-    """A message with a new file."""
-    return member.say(room, "", (member.upload(content, KIND)["blob"], "file"))
-
-
-def load(member: Member, node: Node, room: str, seq: int) -> bytes:
-    """The file of a message, from one node."""
-    there = member.at(node.site)
-    answer = there.call("GET", there.link(room, seq))
-    assert answer.status == 200, answer
-    return answer.body
 
 
 def let_time_pass(nodes: Nodes, condition: Callable[[], bool], what: str) -> None:

@@ -4,7 +4,7 @@ import os
 
 from conftest import StartNodes
 from rooms import Member
-from test_copies import MB, load, post
+from uploads import MB, load, post
 
 
 def test_a_deleted_volume_is_written_again_or_reported(start_nodes: StartNodes) -> None:

@@ -4,7 +4,6 @@ import base64
 import hashlib
 import io
 import os
-import socket
 import time
 from email.utils import parsedate_to_datetime
 from urllib.parse import urlsplit
@@ -15,54 +14,7 @@ from people import Answer, Site
 from rooms import Member
 from servers import wait_until
 from tusclient.client import TusClient
-
-MB = 1 << 20
-TUS = {"Tus-Resumable": "1.0.0"}
-PIECE = {**TUS, "Content-Type": "application/offset+octet-stream"}
-
-
-def create(member: Member, size: object, **fields: str) -> Answer:
-    """What the beginning of an upload is answered."""
-    headers = {name.replace("_", "-"): value for name, value in fields.items()}
-    return member.call(
-        "POST", "/v1/media/uploads", b"", {**TUS, "Upload-Length": str(size), **headers}
-    )
-
-
-def begin(member: Member, size: int, **fields: str) -> str:
-    """The path of a new upload."""
-    answer = create(member, size, **fields)
-    assert answer.status == 201, answer
-    return str(urlsplit(answer.headers["Location"]).path)
-
-
-def patch(member: Member, path: str, offset: int, content: bytes) -> Answer:
-    """Sends a piece."""
-    return member.call("PATCH", path, content, {**PIECE, "Upload-Offset": str(offset)})
-
-
-def offset_of(member: Member, path: str) -> int:
-    """How far the server has come."""
-    answer = member.call("HEAD", path, headers=TUS)
-    assert (answer.status, answer.headers["Cache-Control"]) == (200, "no-store"), answer
-    return int(answer.headers["Upload-Offset"])
-
-
-def loaded(member: Member, path: str) -> Answer:
-    """The file that an upload has become."""
-    return member.call("GET", f"/media/{path.rsplit('/', 1)[1]}")
-
-
-def send_part(
-    member: Member, method: str, path: str, fields: dict[str, str], part: bytes
-) -> socket.socket:
-    """A request whose body is not complete, and its open connection."""
-    place = urlsplit(member.site.url)
-    head = {"Host": place.netloc, "Authorization": f"Bearer {member.token}", **fields}
-    lines = [f"{method} {path} HTTP/1.1", *(f"{k}: {v}" for k, v in head.items()), "", ""]
-    connection = socket.create_connection((place.hostname, place.port))
-    connection.sendall("\r\n".join(lines).encode() + part)
-    return connection
+from uploads import MB, PIECE, TUS, begin, create, loaded, offset_of, patch, send_part
 
 
 @pytest.mark.parametrize("size", [0, 1, 300_000, 3 * MB + 7])

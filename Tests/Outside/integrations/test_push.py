@@ -14,12 +14,11 @@ from nodes import Node
 from people import PASSWORD, Site
 from proxies import Certificate
 from push_service import PushService, Reply, decode, encode
+from pushes import LOOPBACK, metric, settle
 from rooms import HOUR_MS, Caller, Member
 from servers import BINARIES, Server, Service, wait_until
-from spread import shards_at
 
 SUBSCRIPTIONS, TEST = "/v1/push-subscriptions", "/v1/push-subscriptions/test"
-LOOPBACK = ("--push-host", "127.0.0.1")
 
 
 @pytest.fixture(scope="module")
@@ -38,39 +37,6 @@ def site(pusher: Server) -> Site:
 def pushes() -> Iterator[PushService]:
     with PushService() as service:
         yield service
-
-
-def metric(site: Site, name: str) -> int:
-    text = site.call("GET", "/metrics").body.decode()
-    found = re.search(rf"^magpie_{re.escape(name)} (\d+)$", text, re.MULTILINE)
-    assert found, name
-    return int(found[1])
-
-
-def settle(site: Site, pushes: PushService) -> None:
-    """Waits until all that was sent so far is pushed, or passed over."""
-    sender, receiver = Member(site), Member(site)
-    inbox = pushes.subscribe(receiver)
-    sender.say(sender.direct(receiver), "the last")
-    inbox.next()
-    nodes = sender.get("/v1/me").get("nodes", [])
-    sites = [Site(node["url"]) for node in nodes] if len(nodes) > 1 else [site]
-    # Each leader pushes in rounds of its own, so with spread rows each needs a last message.
-    shards = [
-        each for each in shards_at(site) if "slots" in each and each.get("kind") != "accounts"
-    ]
-    leaders = {each["leader"] for each in shards if each.get("kind")}
-    while leaders:
-        room = sender.group(receiver)
-        slot = uuid.UUID(room).int >> 114
-        [leader] = [
-            each["leader"] for each in shards if each["slots"][0] <= slot <= each["slots"][1]
-        ]
-        if leader in leaders:
-            leaders.remove(leader)
-            sender.say(room, "the last")
-            inbox.next()
-    wait_until(lambda: all(metric(each, "push_waiting") == 0 for each in sites), "no push waits")
 
 
 def mention(sender: Member, room: str, text: str, other: Member) -> None:

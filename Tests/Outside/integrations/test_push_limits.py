@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from people import Site
 from push_service import PushService, Reply
+from pushes import LOOPBACK, metric, settle
 from rooms import Member
 from servers import Server
-from test_push import LOOPBACK, metric, settle
 
 
 @pytest.fixture(scope="module")

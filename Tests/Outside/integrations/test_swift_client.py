@@ -5,8 +5,8 @@ from pathlib import Path
 
 from conftest import Keep
 from proxies import Certificate
+from proxy_blocks import start_proxy
 from servers import BINARIES, Server
-from test_proxies import start_proxy
 
 
 def load(url: str, *options: str) -> subprocess.CompletedProcess[str]:

@@ -8,13 +8,7 @@ import pytest
 from conftest import Keep, StartNodes
 from rooms import Member
 from servers import Server
-from swift_user import SwiftUser
-
-
-def peak_megabytes(program: SwiftUser) -> int:
-    """The most memory that it has had."""
-    status = Path(f"/proc/{program.process.pid}/status").read_text()
-    return int(status.split("VmHWM:")[1].split()[0]) >> 10
+from swift_user import SwiftUser, peak_megabytes
 
 
 @pytest.mark.parametrize("size", [0, 4 << 20, pytest.param(400 << 20, marks=pytest.mark.slow)])

@@ -1,20 +1,17 @@
 """The Swift library outlives any one of three nodes, with or without a proxy in front of them."""
 
 import os
-import signal
 import socket
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 from conftest import Keep, StartNodes
-from nodes import Node, Nodes
+from nodes import Node, Nodes, frozen
 from proxies import Certificate, Nginx
 from rooms import Member
 from servers import free_port, wait_until
-from swift_user import PATIENCE_SECONDS, SwiftUser
+from swift_user import PATIENCE_SECONDS, SwiftUser, texts
 
 TIMED = [pytest.mark.slow, pytest.mark.timed]
 FILE_BYTES = 9 << 20  # More than a socket's buffers take, and three ranges of a download.
@@ -35,29 +32,10 @@ def member_at_home(node: Node) -> Member:
     raise AssertionError(f"node {node.number} is nobody's home")
 
 
-def texts(reader: Member, room: str) -> list[str]:
-    """What the server has stored in a conversation."""
-    entries = reader.get(f"/v1/conversations/{room}/entries?limit=200")["entries"]
-    return [entry["message"]["text"] for entry in entries if "message" in entry]
-
-
 def written_bytes(node: Node) -> int:
     """What its process has written so far."""
     assert node.process
     return int(Path(f"/proc/{node.process.pid}/io").read_text().split("wchar:")[1].split()[0])
-
-
-@contextmanager
-def frozen(node: Node) -> Iterator[None]:
-    """The node's sockets stay open, and it answers nothing."""
-    assert node.process
-    node.process.send_signal(signal.SIGSTOP)
-    os.waitpid(node.process.pid, os.WUNTRACED)
-    try:
-        yield
-    finally:
-        if node.process:
-            node.process.send_signal(signal.SIGCONT)
 
 
 def acquainted(nodes: Nodes) -> Nodes:

@@ -3,11 +3,10 @@
 from pathlib import Path
 
 from conftest import Keep, StartNodes
-from nodes import Node
+from nodes import frozen
 from rooms import Member
 from servers import Server, wait_until
-from swift_user import SwiftUser
-from test_swift_nodes import frozen, texts
+from swift_user import SwiftUser, go_offline, texts
 
 
 def start(person: Member, folder: Path, keep: Keep) -> SwiftUser:
@@ -21,12 +20,6 @@ def start(person: Member, folder: Path, keep: Keep) -> SwiftUser:
 def stored(folder: Path) -> list[Path]:
     """The changes in the outbox."""
     return sorted((folder / "outbox").glob("*.change"))
-
-
-def go_offline(program: SwiftUser, node: Node) -> None:
-    """Kills the node, and waits until the program knows."""
-    node.kill()
-    wait_until(lambda: program.node is None, "the program is offline")
 
 
 def test_a_program_killed_while_offline_sends_each_message_once(

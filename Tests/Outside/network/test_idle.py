@@ -10,8 +10,8 @@ from conftest import Keep
 from json_socket import JSON_FRAMES
 from people import Person, Site
 from proxies import Certificate
+from proxy_blocks import start_proxies
 from servers import Server
-from test_proxies import start_proxies
 
 SECONDS = 125
 INTERVALS = [5, 10, 15, 20, 25, 30, 40, 50]

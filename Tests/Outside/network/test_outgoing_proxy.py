@@ -11,9 +11,9 @@ from urllib.parse import urlsplit
 import pytest
 from conftest import Serve
 from provider import Provider
+from provider_visits import start
 from proxies import Certificate
 from servers import wait_until
-from test_provider import start
 from tunnels import Tunnels
 
 

@@ -8,9 +8,9 @@ from conftest import Keep
 from people import PASSWORD, Person, Site
 from playwright.sync_api import Browser, Page, Request, expect
 from proxies import Certificate, Nginx
+from proxy_blocks import start_proxy
 from servers import Server, free_port
 from tabs import begin_with
-from test_proxies import start_proxy
 
 pytestmark = pytest.mark.slow
 

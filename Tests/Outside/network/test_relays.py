@@ -15,21 +15,20 @@ from itertools import product
 from pathlib import Path
 
 import pytest
+from club import a_club_meets
 from conftest import Keep, StartNodes, unless_spread
+from http_stories import a_message_lives_over_http, sends_right_behind_auth
 from json_socket import JSON_FRAMES
 from nodes import Node
+from old_clients import PROXY, unpack_released_client
 from people import PASSWORD, Site, chat
 from playwright.sync_api import expect
 from proxies import Certificate, Nginx
 from relays import TOKEN, Relay, Relayed, Upstream, await_log, megabytes, metric, stalled
 from rooms import Caller, Member
-from servers import BINARIES, ROOT, Program, Service, free_port, wait_until
+from servers import BINARIES, ROOT, Program, Service, free_port, output, wait_until
 from tabs import Tabs, row, sees, write
-from test_http_calls import a_message_lives_over_http, sends_right_behind_auth
-from test_load import output
-from test_resumable import MB, PIECE, begin, create, loaded, offset_of, patch, send_part
-from test_web_story import a_club_meets
-from test_web_upgrade import PROXY, unpack_released_client
+from uploads import MB, PIECE, begin, create, loaded, offset_of, patch, send_part
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 from websockets.sync.client import ClientConnection, connect
 from websockets.typing import Subprotocol

@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 
 import pytest
-from test_load import RULES, output
+from servers import RULES, output
 
 pytestmark = pytest.mark.slow
 MINUTES = 40

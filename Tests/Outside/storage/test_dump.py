@@ -5,9 +5,9 @@ import json
 import subprocess
 
 from conftest import Serve
+from guarded import Guarded
 from rooms import Caller, Member
 from servers import BINARIES
-from test_second_factor import Guarded
 
 
 def test_names_and_titles_are_text(serve: Serve) -> None:

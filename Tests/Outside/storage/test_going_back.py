@@ -12,18 +12,17 @@ import subprocess
 from contextlib import closing, contextmanager
 
 import pytest
+from guarded import Guarded
 from halfway import flip, stop
-from keeping import Chat, admin, back_up, magpie, restored, texts
+from keeping import Chat, admin, back_up, magpie, restored, texts, upgrade
 from keyholders import Keyholder
 from mishaps import copy
 from people import PASSWORD
 from powers import DAY, Community, operator_at
 from provider import Provider
+from provider_visits import sign_in
 from rooms import Caller, Member
 from servers import BINARIES, Server, wait_until
-from test_provider import sign_in
-from test_recovery import upgrade
-from test_second_factor import Guarded
 
 SEED = int(os.environ.get("MAGPIE_SEED", random.randrange(1 << 32)))
 

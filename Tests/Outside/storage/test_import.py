@@ -12,15 +12,14 @@ import exports
 import pytest
 from conftest import StartNodes
 from exports import Export
+from imports import Links, bring, chat_of_two, links_in, take_over
 from keeping import access, admin, download, entries, magpie, post, texts
 from nodes import Node, Nodes
-from people import PASSWORD, Site
+from people import PASSWORD
 from rooms import Caller, Member
 from servers import wait_until
 
-LINK = re.compile(r"^  (?P<name>.+) \((?P<username>[^ ()]+)\) *\S+/#invite=(?P<code>\S+)$", re.M)
 NOTHING_NEW = "New here: 0 messages, 0 files, 0 accounts."
-Links = dict[str, re.Match[str]]
 
 
 @pytest.fixture(scope="module")
@@ -33,29 +32,6 @@ def node(folder: Path) -> Iterator[Node]:
         yield nodes.all[0]
     finally:
         nodes.stop()
-
-
-def bring(node: Node, export: Export, *options: str, status: int = 0) -> str:
-    """What an import says."""
-    words = ["import", str(export.path), "--time-zone", export.time_zone, "--yes", *options]
-    return magpie(*words, *access(node), status=status)
-
-
-def links_in(said: str) -> Links:
-    """The links that an import has printed, by the authors' names."""
-    return {link["name"]: link for link in LINK.finditer(said)}
-
-
-def take_over(site: Site, link: re.Match[str]) -> Member:
-    """The author who opens their link."""
-    return Member(site, site.register(invite=link["code"]))
-
-
-def chat_of_two(folder: Path, one: str, other: str) -> Export:
-    """An export of WhatsApp with authors of a test's own."""
-    lines = f"15.03.24, 12:00 - {one}: Ping\n15.03.24, 12:01 - {other}: Pong\n"
-    name = f"WhatsApp-Chat mit {other}.txt"
-    return Export(exports.write(folder, {name: lines}) / name, "WhatsApp", [], {})
 
 
 def check(reader: Member, export: Export, links: Links) -> list[Any]:

@@ -2,22 +2,21 @@
 
 import json
 import re
-import secrets
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import exports
 import pytest
 from bots import Bot
 from histories import bring, mattermost, rooms, whatsapp
+from import_stories import Move
+from import_stories import mattermost as mattermost_story
+from import_stories import slack as slack_story
+from imports import chat, company, fresh, sees
 from keeping import admin, magpie, texts
 from nodes import Node, Nodes
 from rooms import Caller, Member
 from servers import wait_until
-from test_import_rights import Move
-from test_import_rights import mattermost as mattermost_story
-from test_import_rights import slack as slack_story
 
 STOPPED = "nothing was changed"
 
@@ -40,46 +39,10 @@ def operator(node: Node) -> Caller:
     return Caller(node.site, (node.data / "operator-token").read_text().strip())
 
 
-def fresh(*names: str) -> list[str]:
-    """Names that no other test uses."""
-    return [name + secrets.token_hex(3) for name in names]
-
-
-def company(folder: Path, mira: str, bob: str, agnes: str, *, is_guest: bool = True) -> Path:
-    """Slack: Mira and Bob are in `general`, and Mira and the guest Agnes in `customer`."""
-    channels = {"general": [mira, bob], "customer": [mira, agnes]}
-    users: list[Any] = [{"id": name, "name": name} for name in (mira, bob, agnes)]
-    users[2]["is_ultra_restricted"] = is_guest
-    files: dict[str, Any] = {"users.json": users, "channels.json": []}
-    for title, members in channels.items():
-        channel = {"id": title + mira, "name": title, "members": members, "creator": mira}
-        files["channels.json"].append(channel)
-        files[f"{title}/2024-03-15.json"] = [
-            {"ts": f"{exports.START + n}.0", "user": name, "text": title}
-            for n, name in enumerate(members)
-        ]
-    return exports.write(folder, files)
-
-
-def chat(folder: Path, day: int, one: str, other: str, count: int = 2) -> Path:
-    """A private chat of WhatsApp."""
-    lines = (f"{day}/03/2024, 10:0{n} - {(one, other)[n % 2]}: {day} {n}" for n in range(count))
-    return whatsapp(folder / f"{day}-{count}", *lines, name=f"WhatsApp Chat with {other}")
-
-
 def by_title(person: Member, count: int) -> dict[str, str]:
     """The ids of somebody's conversations."""
     wait_until(lambda: len(person.listed()) == count, "all are listed")
     return {person.get(f"/v1/conversations/{room}")["title"]: room for room in person.listed()}
-
-
-def sees(asker: Caller, name: str, user: str) -> list[bool]:
-    """Whether an account is found by its id, by its name and by the search for messages."""
-    return [
-        asker.status("GET", f"/v1/users/{user}") == 200,
-        user in asker.call("GET", f"/v1/users?username={name}").body.decode(),
-        not asker.get(f"/v1/search?q=from:{name}").get("notUnderstood"),
-    ]
 
 
 def test_a_guest_has_only_their_own_conversations(

@@ -7,34 +7,22 @@ from pathlib import Path
 
 import pytest
 from conftest import StartNodes
-from keeping import MB, Chat, back_up, epoch, files_in, magpie, restored, s3_secrets
+from keeping import (
+    MB,
+    Chat,
+    await_voters,
+    back_up,
+    epoch,
+    files_in,
+    magpie,
+    restored,
+    s3_secrets,
+    upgrade,
+)
 from nodes import Node, Nodes
 from people import Site
-from rooms import Caller
 from s3_service import S3Service
 from servers import wait_until
-
-
-def upgrade(nodes: Nodes) -> None:
-    """Restarts all nodes as if an earlier release had run before."""
-    for node in nodes.all:
-        node.kill()
-    for node in nodes.all:
-        (node.data / "RELEASE").write_text("0.1.0\n")
-    nodes.start()
-
-
-def await_voters(node: Node) -> None:
-    """Waits until all three nodes vote in every shard."""
-    operator = Caller(node.site, (node.data / "operator-token").read_text().strip())
-
-    def all_vote() -> bool:
-        # A new voter is listed as soon as it is proposed, but until that is decided the shard
-        # still needs a majority of the former voters.
-        shards = operator.get("/status")["shards"]
-        return all(len(s["voters"]) == 3 and s["commit"] == s["last"] for s in shards)
-
-    wait_until(all_vote, "three nodes vote", 120)
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -10,20 +10,26 @@ from pathlib import Path
 import pytest
 from conftest import Serve, StartNodes
 from halfway import digest, flip
-from keeping import MB, Chat, admin, await_log, back_up, hasten, magpie, restored, texts
+from keeping import (
+    MB,
+    Chat,
+    admin,
+    await_log,
+    back_up,
+    hasten,
+    magpie,
+    operator_of,
+    restored,
+    texts,
+    upgrade,
+)
 from nodes import Node, Nodes
 from people import PASSWORD
 from places import small_disk
 from provider import Provider
+from provider_visits import sign_in
 from rooms import Caller, Member
 from servers import Server, wait_until
-from test_provider import sign_in
-from test_recovery import upgrade
-
-
-def operator_of(node: Node) -> Caller:
-    """Whoever has the node's token now."""
-    return Caller(node.site, (node.data / "operator-token").read_text().strip())
 
 
 def test_a_node_restored_beside_its_cluster_serves_nobody(

@@ -1,6 +1,5 @@
 """Messages and files that expire, and the proof that what is erased leaves every disk."""
 
-import json
 import time
 from pathlib import Path
 from typing import Any
@@ -8,11 +7,9 @@ from typing import Any
 import pytest
 from conftest import StartNodes
 from keeping import (
-    access,
     admin,
     await_log,
     back_up,
-    begin,
     download,
     entries,
     grep,
@@ -21,8 +18,8 @@ from keeping import (
     restored,
     texts,
 )
-from nodes import Node
 from people import PASSWORD, Site
+from retaining import await_empty, holders, retained
 from rooms import Member
 from servers import wait_until
 
@@ -32,17 +29,6 @@ MINUTES, DAYS = 60, 86_400
 def view(member: Member, room: str) -> Any:
     """A conversation as a member sees it."""
     return member.get(f"/v1/conversations/{room}")
-
-
-def retained(owner: Member, *others: Member, **retention: object) -> str:
-    """A new group with a retention."""
-    body = {"kind": "GROUP", "members": [other.id for other in others], "retention": retention}
-    return str(owner.change("POST", "/v1/conversations", body)["id"])
-
-
-def await_empty(member: Member, room: str) -> None:
-    """Waits until all messages have expired. A node looks every ten seconds."""
-    wait_until(lambda: not texts(member, room), "the messages expire", 60)
 
 
 def test_who_chooses(site: Site) -> None:
@@ -158,17 +144,6 @@ def test_a_clock_that_leaps_years_erases_nothing(start_nodes: StartNodes) -> Non
     for room in (month, waiting):
         [entry] = entries(ada, room)
         assert download(ada, entry["message"]["media"][0]) == b"And so am I"
-
-
-def holders(node: Node, canary: str) -> dict[int, list[str]]:
-    """The files in which `magpie admin erasure verify` finds a text, by node."""
-    process = begin("admin", "erasure", "verify", canary, "--json", *access(node))
-    said = process.communicate(timeout=300)[0]
-    lines = [json.loads(line) for line in said.splitlines()]
-    assert not any(line["failures"] for line in lines), said
-    found = {line["node"]: line["found"] for line in lines if line["found"]}
-    assert process.returncode == (1 if found else 0), said
-    return found
 
 
 def test_a_table_that_is_being_written_is_not_called_corrupt(start_nodes: StartNodes) -> None:

@@ -8,10 +8,9 @@ from pathlib import Path
 
 import pytest
 from halfway import digest, flip, is_killed, largest_table, stop
-from keeping import Chat, Word, await_log, back_up, magpie
+from keeping import Chat, Word, await_log, await_voters, back_up, magpie, upgrade
 from nodes import Node, Nodes
 from servers import wait_until
-from test_recovery import await_voters, upgrade
 
 
 def copy(source: Path, target: Path) -> None:

@@ -8,19 +8,29 @@ write(ann, "Hello")
 unlock(tabs.sign_in(bob_again), phrase_of_bob)
 """
 
+import secrets
 from pathlib import Path
 from urllib.parse import urljoin
 
 from encryption_formats import phrase_positions, phrase_secret
 from keeping import magpie
+from keyholders import Keyholder
 from nodes import Node
+from people import Site
 from playwright.sync_api import Locator, Page, expect
 from servers import ROOT, wait_until
-from tabs import await_worker, confirm, go_to, press, row
+from tabs import Tabs, await_worker, confirm, go_to, press, row, write
 
 SWITCH = "Encrypt this conversation"
 WORDLIST = ROOT / "Sources/Clients/WebClient/Web/encryption/wordlist.js"
 WORDS = WORDLIST.read_text().split("`")[-2].split()
+# How many records each part of the vault has, and whether the tab has secrets.
+KEPT = """async (user) => {
+  const { Vault } = await import("./encryption/vault.js");
+  const vault = new Vault(user);
+  const counts = await Promise.all(vault.names.map(async (n) => [n, (await vault.all(n)).length]));
+  return { ...Object.fromEntries(counts), tab: Number(vault.name in sessionStorage) };
+}"""
 
 
 def phrase_of(secret: bytes) -> str:
@@ -206,3 +216,51 @@ def restore(node: Node, backups: Path, *options: str) -> None:
     node.settings["data"] = str(node.data)
     magpie("restore", "--from", backups, "--data", node.data, *options)
     node.restart()
+
+
+def person(site: Site, name: str) -> Keyholder:
+    """Somebody new, who has not set up encryption."""
+    username = f"{name.lower()}.{secrets.token_hex(3)}"
+    return Keyholder(site, site.register(username=username, displayName=name))
+
+
+def holders(site: Site, *names: str) -> list[Keyholder]:
+    """New people who have set up encryption on a device that is not in the test."""
+    return [person(site, name).set_up() for name in names]
+
+
+def unlocked(tabs: Tabs, holder: Keyholder) -> Page:
+    """A new device on which somebody has typed their phrase."""
+    page = tabs.sign_in(holder)
+    unlock(page, phrase_of(holder.keys.secret))
+    return page
+
+
+def says(page: Page, text: str) -> None:
+    """Writes a message, and waits until the server has it."""
+    write(page, text)
+    expect(message(page, text)).to_be_visible()
+
+
+def complains(page: Page, text: str) -> None:
+    """Submits the open dialog, which stays with these words."""
+    page.click("#dialog-ok")
+    expect(page.locator("#dialog-error")).to_contain_text(text)
+
+
+def sees_toast(page: Page, text: str) -> None:
+    """Waits for the words that say what was done."""
+    expect(page.locator("#toast")).to_have_text(text)
+
+
+def kept(page: Page, person: Keyholder) -> set[str]:
+    """The places on the device that hold something of encryption."""
+    return {name for name, count in page.evaluate(KEPT, person.id).items() if count}
+
+
+def is_held_back(page: Page, text: str) -> None:
+    """Writes a message, which must wait for the answer to a question."""
+    write(page, text)
+    waiting = page.locator(".msg.wait", has_text="Waits for your answer.")
+    expect(waiting.or_(message(page, text))).to_be_visible()
+    assert not message(page, text).count(), f"{text!r} was sent without a question"

@@ -13,10 +13,10 @@ from keyholders import Keyholder
 from nodes import Node
 from people import PASSWORD
 from provider import Provider
+from provider_visits import sign_in
 from push_service import PushService
 from rooms import Caller, Member
 from servers import wait_until
-from test_provider import sign_in
 
 MINUTE = {"text": {"seconds": 60}}
 

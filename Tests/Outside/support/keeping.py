@@ -16,7 +16,7 @@ from typing import Any
 
 from nodes import Node, Nodes
 from people import Site
-from rooms import Member
+from rooms import Caller, Member
 from s3_service import KEY_ID, SECRET
 from servers import BINARIES, Server, wait_until
 
@@ -224,3 +224,30 @@ class Chat:
         assert not found.keys() - self.sent.keys(), "messages are there that should not be"
         assert not [text for text in found if found[text] != self.sent[text]], "other bytes"
         return found
+
+
+def upgrade(nodes: Nodes) -> None:
+    """Restarts all nodes as if an earlier release had run before."""
+    for node in nodes.all:
+        node.kill()
+    for node in nodes.all:
+        (node.data / "RELEASE").write_text("0.1.0\n")
+    nodes.start()
+
+
+def await_voters(node: Node) -> None:
+    """Waits until all three nodes vote in every shard."""
+    operator = Caller(node.site, (node.data / "operator-token").read_text().strip())
+
+    def all_vote() -> bool:
+        # A new voter is listed as soon as it is proposed, but until that is decided the shard
+        # still needs a majority of the former voters.
+        shards = operator.get("/status")["shards"]
+        return all(len(s["voters"]) == 3 and s["commit"] == s["last"] for s in shards)
+
+    wait_until(all_vote, "three nodes vote", 120)
+
+
+def operator_of(node: Node) -> Caller:
+    """Whoever has the node's token now."""
+    return Caller(node.site, (node.data / "operator-token").read_text().strip())

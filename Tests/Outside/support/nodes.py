@@ -2,9 +2,13 @@
 
 import atexit
 import functools
+import os
 import shutil
+import signal
 import subprocess
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -181,3 +185,16 @@ class Nodes:
         new = self.all[0].clock.with_suffix(".new")
         new.write_text(f"+{self.minutes}m\n")
         new.replace(self.all[0].clock)
+
+
+@contextmanager
+def frozen(node: Node) -> Iterator[None]:
+    """The node's sockets stay open, and it answers nothing."""
+    assert node.process
+    node.process.send_signal(signal.SIGSTOP)
+    os.waitpid(node.process.pid, os.WUNTRACED)
+    try:
+        yield
+    finally:
+        if node.process:
+            node.process.send_signal(signal.SIGCONT)

@@ -4,10 +4,10 @@ import copy
 import time
 import uuid
 from typing import Any, Self
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from people import PASSWORD, Answer, LiveSocket, Person, Site
-from servers import wait_until
+from servers import Server, wait_until
 
 HOUR_MS = 3_600_000
 
@@ -174,3 +174,35 @@ class Member(Person, Caller):
     def resume(self, **known: object) -> LiveSocket:
         """A live connection that goes on where an earlier one was."""
         return LiveSocket(self.site, self.token, {"epoch": "1", **known})
+
+
+def react(person: Member, room: str, seq: int, emoji: str, *, remove: bool = False) -> Any:
+    """What the server answers to a reaction."""
+    live = person.connect()
+    change = {"conversation": room, "target": str(seq), "cid": str(uuid.uuid4()), "emoji": emoji}
+    answer = live.ask({"react": {**change, "remove": remove}})
+    live.close()
+    return answer
+
+
+def search(person: Member, query: str, room: str, **fields: object) -> Any:
+    """What the search box of a conversation answers."""
+    asked = urlencode({"q": query, "conversation": room, "limit": 100, **fields})
+    return person.get(f"/v1/search?{asked}")
+
+
+def hits(answer: Any) -> list[str]:
+    """The texts found, the oldest first."""
+    return [hit["entry"]["message"].get("text", "") for hit in reversed(answer.get("hits", []))]
+
+
+def named(site: Site, name: str) -> Member:
+    """A new user who is shown under this name."""
+    return Member(site, site.register(displayName=name))
+
+
+def new_operator(server: Server) -> Member:
+    """An account with the rights of an operator."""
+    olga = Member(server.sites[0])
+    Caller(olga.site, server.operator_token).change("POST", f"/admin/users/{olga.id}/make-admin")
+    return olga

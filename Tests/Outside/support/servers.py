@@ -17,6 +17,7 @@ from people import Site
 
 ROOT = Path(__file__).resolve().parents[3]
 BINARIES = Path(os.environ.get("MAGPIE_BIN", ROOT / ".build" / "release"))
+RULES = ROOT / "Tools" / "packaging" / "prometheus-rules.yaml"
 
 
 @cache
@@ -192,3 +193,17 @@ class Cluster(Service):
         self.sites = [Site(f"http://127.0.0.1:{first + node}") for node in range(3)]
         for site in self.sites:
             await_acquainted(site)
+
+
+def output(*command: object) -> str:
+    """Runs a program that must succeed, and returns what it prints."""
+    words = [str(word) for word in command]
+    done = subprocess.run(words, capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def magpie(*words: str | Path) -> None:
+    """A command that succeeds."""
+    done = subprocess.run([BINARIES / "magpie", *words], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr

@@ -7,11 +7,15 @@ import threading
 from pathlib import Path
 from typing import Any
 
+from conftest import Keep
+from nodes import Node
 from people import PASSWORD, Person
+from rooms import Member
 from servers import BINARIES, Program, wait_until
 
 Line = dict[str, Any]
 PATIENCE_SECONDS = 120
+PIECE = 1 << 20
 
 
 class SwiftUser(Program):
@@ -103,3 +107,58 @@ class SwiftUser(Program):
         for pipe in (self.process.stdin, self.process.stdout):
             assert pipe
             pipe.close()
+
+
+class Device(SwiftUser):
+    """A connected program with encryption. Another one with the same folder is its next run."""
+
+    def __init__(self, person: Member, folder: Path, keep: Keep, *urls: str) -> None:
+        self.folder = folder
+        folder.mkdir(exist_ok=True)
+        stores = ["--keys", str(folder / "keys"), "--outbox", str(folder / "outbox")]
+        super().__init__(person, list(urls) or [person.site.url], folder, *stores)
+        keep(self)
+        self.await_events("connected")
+
+    def set_up(self) -> str:
+        """The recovery phrase."""
+        return str(self.do("setUp")["text"])
+
+    def send(self, room: str, text: str, **fields: object) -> int:
+        """The seq of a new message."""
+        return int(self.do("send", conversation=room, text=text, **fields)["seq"])
+
+    def refusal(self, order: str, room: str, **fields: object) -> str | None:
+        """The code with which an order fails."""
+        return self.outcome(self.begin(order, conversation=room, **fields)).get("code")
+
+    def read(self, room: str) -> list[dict[str, Any]]:
+        """The messages of a conversation."""
+        return list(self.do("read", conversation=room)["messages"])
+
+    def texts(self, room: str) -> list[str]:
+        """What they say."""
+        return [one["text"] for one in self.read(room)]
+
+    def file(self, room: str, seq: int) -> bytes:
+        """The first file of a message."""
+        self.do("save", conversation=room, seq=seq, path=str(self.folder / "saved"))
+        return (self.folder / "saved").read_bytes()
+
+
+def peak_megabytes(program: SwiftUser) -> int:
+    """The most memory that it has had."""
+    status = Path(f"/proc/{program.process.pid}/status").read_text()
+    return int(status.split("VmHWM:")[1].split()[0]) >> 10
+
+
+def texts(reader: Member, room: str) -> list[str]:
+    """What the server has stored in a conversation."""
+    entries = reader.get(f"/v1/conversations/{room}/entries?limit=200")["entries"]
+    return [entry["message"]["text"] for entry in entries if "message" in entry]
+
+
+def go_offline(program: SwiftUser, node: Node) -> None:
+    """Kills the node, and waits until the program knows."""
+    node.kill()
+    wait_until(lambda: program.node is None, "the program is offline")

@@ -6,6 +6,7 @@ from contextlib import suppress
 
 from people import PASSWORD, Person
 from playwright.sync_api import Browser, Error, Locator, Page, Request, expect
+from rooms import Caller
 from servers import wait_until
 
 OnRequest = Callable[[Request], None] | None
@@ -19,6 +20,8 @@ WORKER_STATE = """async (script) => {
   if (installing || active?.state === "activating") return "changing";
   return (workers?.controller?.scriptURL ?? "").endsWith(script) ? "settled" : "another";
 }"""
+NO_SERVER = ["WebSocket connection", "ERR_CONNECTION", "ERR_EMPTY", "status of 503"]
+NO_NODE = ["WebSocket connection", "net::ERR_", "status of 50"]
 
 
 class Tabs:
@@ -229,3 +232,12 @@ def handed_out(page: Page) -> str:
     assert page.evaluate("navigator.clipboard.readText()") == shown
     press(page, "Close")
     return shown
+
+
+def claim(tabs: Tabs, operator: Caller, name: str) -> Page:
+    """Somebody takes over their imported account."""
+    page = tabs.open(operator.change("POST", f"/admin/users/{name}/invite")["url"])
+    page.get_by_label("Password").fill(PASSWORD)
+    press(page, "Open my history")
+    is_listed(page)
+    return page

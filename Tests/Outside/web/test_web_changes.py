@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, confirm, has_its_files, press, row, write
-from test_web_faults import Talk
+from talks import Talk
 from week import STORED
 
 pytestmark = pytest.mark.slow

@@ -1,31 +1,23 @@
 """The web client when data expires, leaves the server, comes into it, or goes back to a backup."""
 
-import subprocess
 import zipfile
 from pathlib import Path
 
 import pytest
 from conftest import Serve, StartNodes
 from exports import whatsapp
+from media_files import PICTURE
 from people import PASSWORD, Site
 from playwright.sync_api import Page, WebSocket, expect
-from rooms import Caller, Member
-from servers import BINARIES, wait_until
-from tabs import Tabs, confirm, go_to, has_its_files, is_listed, press, row, sees, write
-from test_web_faults import message
-from test_web_newcomers import PICTURE, named
+from rooms import Caller, Member, named
+from servers import magpie, wait_until
+from tabs import NO_SERVER, Tabs, confirm, go_to, has_its_files, is_listed, press, row, sees, write
+from talks import message
 from week import STORED
 
 pytestmark = pytest.mark.slow
 
 DAY = 86_400
-NO_SERVER = ["WebSocket connection", "ERR_CONNECTION", "ERR_EMPTY", "status of 503"]
-
-
-def magpie(*words: str | Path) -> None:
-    """A command that succeeds."""
-    done = subprocess.run([BINARIES / "magpie", *words], capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def stored(page: Page, person: Member) -> str:

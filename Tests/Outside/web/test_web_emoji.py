@@ -16,8 +16,7 @@ from playwright.sync_api import Browser, Locator, Page, expect
 from rooms import Member
 from screens import Screens
 from tabs import Tabs, has_its_files, press, reload
-from test_web_faults import Talk, message
-from test_web_writing import stored
+from talks import Talk, message, stored
 
 pytestmark = pytest.mark.slow
 

@@ -17,14 +17,12 @@ from encryption_formats import FILE_HEAD, b64, decrypt_file, encrypt_file, unb64
 from engines import ENTER, Engine, Firefox, WebKit
 from keeping import MB, download, entries
 from keyholders import Keyholder
+from media_files import has_location, holds_coordinates, make, make_large, picture, pixels, run
 from pairs import Pair, has_loaded, saved
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 from servers import wait_until
-from tabs import Tabs, confirm, press, reload, sees, write
-from test_locations import has_location, holds_coordinates, make, make_large, pixels, run
-from test_web_failover import NO_NODE
-from test_web_faults import picture
+from tabs import NO_NODE, Tabs, confirm, press, reload, sees, write
 
 pytestmark = pytest.mark.slow
 

@@ -3,7 +3,6 @@
 With --screenshots, each screen is pictured light and dark, wide and narrow.
 """
 
-import secrets
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -18,29 +17,37 @@ from encrypting import (
     bar,
     close_details,
     close_dialogs,
+    complains,
     default_switch,
+    holders,
     is_encrypted,
     learn_phrase,
     message,
     open_conversation,
     open_details,
     open_settings,
+    person,
     phrase_field,
     phrase_of,
     replace_keys,
     safety_number,
+    says,
     secret_of,
+    sees_toast,
     shown_phrase,
     turn_on,
     type_two_words,
     unlock,
+    unlocked,
 )
 from keeping import entries, magpie
-from keyholders import Keyholder, new_cid
+from keyholders import new_cid
+from media_files import PICTURE
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect
 from servers import wait_until
 from tabs import (
+    NO_SERVER,
     Tabs,
     await_worker,
     confirm,
@@ -54,8 +61,6 @@ from tabs import (
     switch,
     write,
 )
-from test_web_data import NO_SERVER
-from test_web_newcomers import PICTURE
 
 Shoot = Callable[[Page, str], None]
 IPHONE = "Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) AppleWebKit/605.1.15 Safari/604.1"
@@ -79,36 +84,6 @@ def shoot(request: pytest.FixtureRequest, screenshots: Path) -> Shoot:
         page.set_viewport_size(size)
 
     return take
-
-
-def person(site: Site, name: str) -> Keyholder:
-    """Somebody new, who has not set up encryption."""
-    username = f"{name.lower()}.{secrets.token_hex(3)}"
-    return Keyholder(site, site.register(username=username, displayName=name))
-
-
-def holders(site: Site, *names: str) -> list[Keyholder]:
-    """New people who have set up encryption on a device that is not in the test."""
-    return [person(site, name).set_up() for name in names]
-
-
-def unlocked(tabs: Tabs, holder: Keyholder) -> Page:
-    """A new device on which somebody has typed their phrase."""
-    page = tabs.sign_in(holder)
-    unlock(page, phrase_of(holder.keys.secret))
-    return page
-
-
-def says(page: Page, text: str) -> None:
-    """Writes a message, and waits until the server has it."""
-    write(page, text)
-    expect(message(page, text)).to_be_visible()
-
-
-def complains(page: Page, text: str) -> None:
-    """Submits the open dialog, which stays with these words."""
-    page.click("#dialog-ok")
-    expect(page.locator("#dialog-error")).to_contain_text(text)
 
 
 def test_two_people_set_up_and_a_third_browser_reads_everything(
@@ -177,11 +152,6 @@ def sets_up_from_the_offer(page: Page, shoot: Shoot) -> str:
     assert learn_phrase(page) == phrase
     expect(page.locator("#offer .ask-call")).to_have_count(0)
     return phrase
-
-
-def sees_toast(page: Page, text: str) -> None:
-    """Waits for the words that say what was done."""
-    expect(page.locator("#toast")).to_have_text(text)
 
 
 def asks_to_set_up(hers: Page, his: Page, shoot: Shoot) -> None:

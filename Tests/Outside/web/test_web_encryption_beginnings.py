@@ -10,25 +10,28 @@ from encrypting import (
     answer,
     bar,
     close_dialogs,
+    complains,
     default_switch,
+    holders,
     message,
     open_conversation,
     open_details,
+    person,
     phrase_field,
     phrase_of,
     restore,
+    says,
     turn_on,
+    unlocked,
 )
 from keeping import back_up, download, entries
 from pairs import NOTE_REQUESTS
 from people import Site
+from phones import Phone
 from playwright.sync_api import Browser, Page, expect
 from screens import Screens
 from servers import wait_until
-from tabs import Tabs, confirm, write
-from test_web_background import Phone
-from test_web_data import NO_SERVER
-from test_web_encryption import complains, holders, person, says, unlocked
+from tabs import NO_SERVER, Tabs, confirm, write
 
 pytestmark = pytest.mark.slow
 

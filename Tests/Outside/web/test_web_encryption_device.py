@@ -5,28 +5,24 @@ from pathlib import Path
 import pytest
 from conftest import StartNodes
 from cores import Core, unlocked
-from encrypting import phrase_of, secret_of
+from encrypting import kept, phrase_of, secret_of
 from keyholders import IDENTITIES, Keyholder
 from people import Site
-from playwright.sync_api import Page, Route, expect
-from servers import wait_until
-from tabs import Tabs, await_worker, confirm, enter, go_to, has_its_files, is_listed, reload
-from test_web_data import NO_SERVER, magpie
+from playwright.sync_api import Route, expect
+from servers import magpie, wait_until
+from tabs import (
+    NO_SERVER,
+    Tabs,
+    await_worker,
+    confirm,
+    enter,
+    go_to,
+    has_its_files,
+    is_listed,
+    reload,
+)
 
 pytestmark = pytest.mark.slow
-
-# How many records each part of the vault has, and whether the tab has secrets.
-KEPT = """async (user) => {
-  const { Vault } = await import("./encryption/vault.js");
-  const vault = new Vault(user);
-  const counts = await Promise.all(vault.names.map(async (n) => [n, (await vault.all(n)).length]));
-  return { ...Object.fromEntries(counts), tab: Number(vault.name in sessionStorage) };
-}"""
-
-
-def kept(page: Page, person: Keyholder) -> set[str]:
-    """The places on the device that hold something of encryption."""
-    return {name for name, count in page.evaluate(KEPT, person.id).items() if count}
 
 
 def pair(site: Site) -> tuple[Keyholder, Keyholder, str]:

@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 from people import Site
 from playwright.sync_api import Browser, Page
+from seeds import chance
 from tabs import Tabs
-from test_web_parts import chance
 from web_vectors import SCRIPT, SECTIONS, VECTORS, compare
 
 

@@ -5,6 +5,8 @@ from cores import Core
 from encrypting import (
     answer,
     bar,
+    holders,
+    kept,
     learn_phrase,
     leave,
     message,
@@ -14,18 +16,18 @@ from encrypting import (
     phrase_field,
     phrase_of,
     replace_keys,
+    says,
     unlock,
+    unlocked,
 )
 from keyholders import Keyholder
 from pairs import Pair
 from people import Site
+from phones import Phone
 from playwright.sync_api import Browser, Page, expect
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, confirm, go_to, press, reload, sees
-from test_web_background import Phone
-from test_web_encryption import holders, says, unlocked
-from test_web_encryption_device import kept
 
 pytestmark = pytest.mark.slow
 

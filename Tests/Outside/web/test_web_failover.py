@@ -12,16 +12,15 @@ from typing import Any
 import pytest
 from chromium import launch
 from conftest import Keep, StartNodes
+from media_files import PICTURE
 from nodes import Node, Nodes
 from people import Site
 from playwright.sync_api import Browser, Page, WebSocket, expect, sync_playwright
 from proxies import Certificate, Nginx, filled_in, printed_blocks
 from rooms import Member
 from servers import free_port, wait_until
-from tabs import Tabs, confirm, enter, go_to, is_listed, press, row, sees, write
-from test_web_newcomers import PICTURE
+from tabs import NO_NODE, Tabs, confirm, enter, go_to, is_listed, press, row, sees, write
 
-NO_NODE = ["WebSocket connection", "net::ERR_", "status of 50"]
 PLAIN_HOST = "node{}.test"
 HAS_PRELOADED = """() => {
   const has = (name) => performance.getEntriesByName(new URL(name, location.href).href).length;

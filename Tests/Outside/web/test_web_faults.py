@@ -5,65 +5,20 @@ import secrets
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
 import pytest
 from conftest import Serve
+from media_files import has_location, make, picture
 from people import Site
-from playwright.sync_api import CDPSession, Locator, Page, Request, expect
-from rooms import Member
+from playwright.sync_api import Locator, Page, Request, expect
 from servers import wait_until
 from tabs import Tabs, enter, press, row, write
-from test_locations import has_location, make, run
+from talks import Talk, devtools, message
 from week import await_frame
 
 pytestmark = pytest.mark.slow
 
 MINUTE_MS = 60_000
-
-
-class Talk:
-    """Ada, who uses the page, and Ben, who has written to her."""
-
-    def __init__(self, site: Site, tabs: Tabs) -> None:
-        self.site, self.tabs = site, tabs
-        self.ada, self.ben = Member(site), Member(site, site.register(displayName="Ben"))
-        self.room = self.ada.direct(self.ben)
-        self.ben.say(self.room, "Hello")
-        self.ada.say(self.room, "Hello")
-
-    def open(self, *, phone: bool = False) -> Page:
-        """Ada's tab, with the conversation open."""
-        page = self.tabs.sign_in(self.ada, phone=phone)
-        row(page, "Ben").click()
-        expect(page.locator(".msg").last).to_be_visible()
-        return page
-
-    def fill(self, count: int, word: str, *, is_read: bool) -> None:
-        """Ben writes numbered messages."""
-        last = [self.ben.say(self.room, f"{word} {n}") for n in range(1, count + 1)][-1]
-        if is_read:
-            with self.ada.connect() as live:
-                live.ask({"mark": {"marks": [{"conversation": self.room, "read": last}]}})
-            wait_until(lambda: self.unread() == 0, "Ada's mark")
-
-    def unread(self) -> int:
-        """How many messages the server counts as unread for Ada."""
-        return int(self.ada.get(f"/v1/conversations/{self.room}").get("unread", 0))
-
-    def received(self, count: int) -> list[Any]:
-        """All messages after the greetings as Ben gets them, once there are `count`."""
-
-        def messages() -> list[Any]:
-            entries = self.ben.get(f"/v1/conversations/{self.room}/entries?limit=200")["entries"]
-            return [entry["message"] for entry in entries if "message" in entry][2:]
-
-        wait_until(lambda: len(messages()) >= count, f"{count} messages for Ben")
-        return messages()
-
-    def texts(self, count: int) -> list[str]:
-        """Their texts."""
-        return [message.get("text", "") for message in self.received(count)]
 
 
 @pytest.fixture
@@ -72,28 +27,11 @@ def talk(site: Site, tabs: Tabs) -> Talk:
     return Talk(site, tabs)
 
 
-def devtools(page: Page) -> CDPSession:
-    """For what Playwright has no words for."""
-    return page.context.new_cdp_session(page)
-
-
-def message(page: Page, text: str) -> Locator:
-    """The message with exactly this text."""
-    return page.locator("#entries .msg", has=page.get_by_text(text, exact=True))
-
-
 def paste(page: Page, text: str) -> None:
     """Puts a text in place of that in the composer, by way of the clipboard."""
     page.evaluate("(text) => navigator.clipboard.writeText(text)", text)
     page.press("#text", "Control+a")
     page.press("#text", "Control+v")
-
-
-def picture(path: Path, size: str) -> Path:
-    """A test card with grain, as a camera's pictures have."""
-    source = f"testsrc2=size={size},noise=alls=12"
-    run("ffmpeg", "-f", "lavfi", "-i", source, "-frames:v", "1", "-q:v", "2", path)
-    return path
 
 
 # ---- nothing cancelled is sent, nothing written is lost ----

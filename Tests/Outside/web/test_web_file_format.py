@@ -7,12 +7,13 @@ from typing import Any
 
 import pytest
 from encryption_formats import PIECE_BYTES, b64, decrypt_file, encrypt_file, file_digest, unb64
+from encryption_vectors import VECTORS
 from people import Site
 from playwright.sync_api import Browser, Page
+from seeds import chance
 from servers import ROOT
 from tabs import Tabs
-from test_encryption_formats import VECTORS
-from test_web_parts import WEB, chance
+from web_sources import WEB
 
 # Bytes pass as Base64.
 HELPERS = """async () => {

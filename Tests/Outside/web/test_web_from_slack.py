@@ -7,13 +7,12 @@ import pytest
 from conftest import Serve
 from exports import START, write
 from keeping import magpie
-from people import PASSWORD
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 from rooms import Caller, Member
 from servers import wait_until
-from tabs import Tabs, confirm, is_listed, press, row, sees
-from test_web_inbox import texts
-from test_web_thread import bodies, in_panel, say
+from tabs import Tabs, claim, confirm, row, sees
+from teams import texts
+from thread_panel import bodies, in_panel, say
 
 pytestmark = pytest.mark.slow
 
@@ -46,15 +45,6 @@ def workspace(folder: Path) -> Path:
         ],
     }
     return write(folder / "Acme Slack export.zip", files)
-
-
-def claim(tabs: Tabs, operator: Caller, name: str) -> Page:
-    """Somebody takes over their imported account."""
-    page = tabs.open(operator.change("POST", f"/admin/users/{name}/invite")["url"])
-    page.get_by_label("Password").fill(PASSWORD)
-    press(page, "Open my history")
-    is_listed(page)
-    return page
 
 
 def test_a_later_colleague_finds_an_old_thread_and_answers_in_it(

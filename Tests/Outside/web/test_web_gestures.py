@@ -7,11 +7,10 @@ import pytest
 from pairs import Pair
 from people import Site
 from playwright.sync_api import Locator, Page, expect
-from rooms import Member
+from rooms import Member, react
 from screens import Screens
 from tabs import Tabs, press, row
-from test_reactions import react
-from test_web_faults import Talk, devtools, message
+from talks import Talk, devtools, message
 
 pytestmark = pytest.mark.slow
 

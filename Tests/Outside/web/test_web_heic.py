@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 from keeping import download
+from media_files import make, picture
 from pairs import Pair, has_loaded
 from people import Site
 from playwright.sync_api import FilePayload, expect
 from screens import Screens
 from tabs import Tabs, reload
-from test_locations import make
-from test_web_faults import Talk, picture
+from talks import Talk
 
 pytestmark = pytest.mark.slow
 

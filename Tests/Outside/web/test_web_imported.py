@@ -4,13 +4,12 @@ from pathlib import Path
 
 import pytest
 from conftest import Serve
+from imports import chat, company
 from keeping import magpie
 from playwright.sync_api import expect
 from rooms import Caller, Member
 from screens import Screens
-from tabs import Tabs, confirm, front, go_to, handed_out, press, row, sees
-from test_import_people import chat, company
-from test_web_from_slack import claim
+from tabs import Tabs, claim, confirm, front, go_to, handed_out, press, row, sees
 
 pytestmark = pytest.mark.slow
 

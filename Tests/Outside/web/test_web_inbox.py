@@ -3,131 +3,32 @@
 MAGPIE_SEED repeats the random changes.
 """
 
-import json
 import os
 import random
 import re
 import secrets
 import statistics
-from collections.abc import Callable
-from typing import Any
 
 import pytest
 from conftest import Serve
 from cores import Core, unlocked
 from encrypting import await_decrypting_worker, message, phrase_of, unlock
-from json_socket import JSONSocket
-from keyholders import Keyholder, new_cid
-from people import Person, Site
-from playwright.sync_api import Browser, Locator, Page, expect
+from keyholders import Keyholder
+from people import Site
+from playwright.sync_api import Browser, expect
 from push_service import PushService
-from rooms import Member
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, has_its_files, is_listed, press, reload, row, sees
+from teams import NOTE_ASKING, Fields, Team, frame, mark_read, send_all, texts
 from week import STORED, Device, Record
 
 pytestmark = pytest.mark.slow
-
-Fields = dict[str, Any]
-# The page's calls of the API and its pulls, and how many calls were under way at once.
-NOTE_ASKING = """(() => {
-  Object.assign(window, { asked: [], running: 0, mostAtOnce: 0 });
-  const { send } = WebSocket.prototype;
-  WebSocket.prototype.send = function (frame) {
-    if (frame.includes('"pull"')) asked.push(frame);
-    send.call(this, frame);
-  };
-  const plainly = fetch;
-  window.fetch = (url, init) => {
-    if (!String(url).includes("v1/conversations/")) return plainly(url, init);
-    asked.push(String(url));
-    mostAtOnce = Math.max(mostAtOnce, ++running);
-    return plainly(url, init).finally(() => running--);
-  };
-})()"""
-
-
-def send_all(author: Person, frames: list[Fields]) -> list[int]:
-    """Sends, edits or erasures, a hundred at a time; returns their seqs."""
-    socket = JSONSocket(author.site.socket_url, None)
-
-    def ask(part: list[Fields]) -> list[Any]:
-        socket.send_together([json.dumps({"id": str(n), **one}) for n, one in enumerate(part)])
-        answers: dict[int, Any] = {}
-        while len(answers) < len(part):
-            if "id" in (answer := json.loads(socket.receive(60))):
-                assert "error" not in answer, answer
-                answers[int(answer["id"])] = answer
-        return [answers[n] for n in range(len(part))]
-
-    ask([{"auth": {"token": author.token}}])
-    answers = [one for at in range(0, len(frames), 100) for one in ask(frames[at : at + 100])]
-    socket.close()
-    return [int(answer["sent"]["seq"]) for answer in answers]
-
-
-def frame(verb: str, room: str, **fields: object) -> Fields:
-    return {verb: {"conversation": room, "cid": new_cid(), **fields}}
-
-
-def mark_read(reader: Member, room: str, seq: int) -> None:
-    """On another device."""
-    with reader.connect() as live:
-        live.ask({"mark": {"marks": [{"conversation": room, "read": seq}]}})
-    path = f"/v1/conversations/{room}"
-    wait_until(lambda: int(reader.get(path).get("read", 0)) >= seq, "the read mark")
-
-
-class Team:
-    """A group in which Ada has asked something, and Ben writes."""
-
-    def __init__(self, site: Site, title: str = "Team", like: "Team | None" = None) -> None:
-        self.ada: Member = like.ada if like else Member(site, site.register(displayName="Ada"))
-        self.ben: Member = like.ben if like else Member(site, site.register(displayName="Ben"))
-        self.room = self.ben.group(self.ada, title=title)
-        self.path = f"/v1/conversations/{self.room}"
-        self.ada.await_listed(self.room)
-        self.question = self.ada.say(self.room, "Who has the key?")
-
-    def do(self, verb: str, **fields: object) -> int:
-        return send_all(self.ben, [frame(verb, self.room, **fields)])[0]
-
-    def mention(self, text: str) -> int:
-        return self.do("send", text=text, mentions=[self.ada.id])
-
-    def reply(self, text: str) -> int:
-        return self.do("send", text=text, replyTo=self.question)
-
-    def erase(self, seq: int) -> int:
-        return self.do("erase", target=seq, forAll=True)
-
-    def chatter(self, count: int, is_mention: Callable[[int], bool] = lambda _: False) -> list[int]:
-        """Numbered lines, of which some name Ada."""
-        lines = [(f"Line {n}.", [self.ada.id] * is_mention(n)) for n in range(count)]
-        frames = [frame("send", self.room, text=text, mentions=ids) for text, ids in lines]
-        return send_all(self.ben, frames)
-
-    def mute(self) -> None:
-        self.ada.change("PATCH", f"{self.path}/mine", {"mutedUntilMs": 4_000_000_000_000})
-
-    def shows(self, page: Page, count: int) -> None:
-        """Waits until the group's row has so many mentions."""
-        badge = page.locator(f"#c-{self.room} .count.at")
-        if count:
-            expect(badge).to_have_accessible_name(re.compile(f"^{count} mention"))
-        else:
-            expect(badge).to_have_count(0)
 
 
 @pytest.fixture
 def team(site: Site) -> Team:
     return Team(site)
-
-
-def texts(page: Page, kind: str = "") -> Locator:
-    """What the inbox lists."""
-    return page.locator(f".inbox a{kind} p")
 
 
 # ---- counts ----

@@ -13,7 +13,7 @@ from rooms import Member
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, confirm, go_to, has_its_files, press, sees, switch
-from test_web_faults import message
+from talks import message
 from week import await_frame
 
 pytestmark = pytest.mark.slow

@@ -4,11 +4,12 @@ from itertools import pairwise
 from pathlib import Path
 
 import pytest
+from media_files import picture
 from people import Site
 from playwright.sync_api import Browser, Locator, Route, expect
 from servers import wait_until
 from tabs import Tabs
-from test_web_faults import Talk, picture
+from talks import Talk
 
 pytestmark = pytest.mark.slow
 

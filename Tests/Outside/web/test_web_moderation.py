@@ -11,7 +11,7 @@ from conftest import Serve
 from pairs import Pair
 from people import PASSWORD, Site
 from playwright.sync_api import Locator, Page, expect
-from rooms import Member
+from rooms import Member, named, new_operator
 from screens import Screens
 from servers import BINARIES, Server, wait_until
 from tabs import (
@@ -27,9 +27,7 @@ from tabs import (
     switch,
     write,
 )
-from test_web_faults import message
-from test_web_newcomers import named
-from test_web_people import new_operator
+from talks import message
 from week import STORED
 
 pytestmark = pytest.mark.slow

@@ -6,23 +6,16 @@ import wave
 
 import pytest
 from conftest import Serve
+from media_files import PICTURE
 from people import PASSWORD, Site
 from playwright.sync_api import Locator, Page, Route, expect
-from rooms import Member
+from rooms import Member, named, new_operator
 from screens import Screens
-from servers import ROOT, Server, wait_until
+from servers import Server, wait_until
 from tabs import Tabs, confirm, enter, go_to, press, row, sees, write
-from test_web_faults import message
-from test_web_people import new_operator
+from talks import message
 
 pytestmark = pytest.mark.slow
-
-PICTURE = ROOT / "docs" / "images" / "web-client.png"
-
-
-def named(site: Site, name: str) -> Member:
-    """A new user who is shown under this name."""
-    return Member(site, site.register(displayName=name))
 
 
 def edges(node: Locator) -> tuple[float, float, float, float]:

@@ -4,26 +4,20 @@ MAGPIE_SEED repeats a run of the random tests.
 """
 
 import base64
-import json
-import os
-import random
 import re
 import string
-import subprocess
-from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
+from media_files import scan
 from people import Site
 from playwright.sync_api import Browser, Page, Request, expect
 from rooms import Member
-from servers import ROOT
+from seeds import chance
 from tabs import Tabs, enter, row
-
-WEB = ROOT / "Sources" / "Clients" / "WebClient" / "Web"
+from web_sources import FOLDERS, WEB, words
 
 
 @pytest.fixture(scope="module")
@@ -32,13 +26,6 @@ def page(browser: Browser, site: Site) -> Iterator[Page]:
     tabs = Tabs(browser)
     yield tabs.open(site.url)
     tabs.close()
-
-
-def chance(default: int) -> random.Random:
-    """A generator whose seed is printed."""
-    seed = int(os.environ.get("MAGPIE_SEED", default))
-    print(f"MAGPIE_SEED={seed}")
-    return random.Random(seed)
 
 
 # ---- QR codes ----
@@ -68,12 +55,6 @@ def draw_codes(page: Page, texts: list[str], folder: Path) -> dict[Path, int]:
     return sides
 
 
-def scan(*arguments: str | Path) -> str:
-    """What zbarimg reads in pictures."""
-    command = ["zbarimg", "--quiet", "--raw", "--nodbus", "-Sdisable", "-Sqrcode.enable"]
-    return subprocess.run([*command, *arguments], capture_output=True, text=True).stdout
-
-
 def test_qr_codes_of_every_length_are_read_back(page: Page, own_folder: Path) -> None:
     """From 1 to 271 bytes, each in the smallest of the ten versions that holds it."""
     dice = chance(20)
@@ -97,25 +78,11 @@ def test_a_qr_code_holds_271_bytes_of_any_script_and_no_more(page: Page, own_fol
 # ---- words ----
 
 
-FOLDERS = ("", "more", "encryption")  # of words/; the first screen loads only the first
 IMPORT = re.compile(
     r"""(?P<waits>withWords\(\s*\(\)\s*=>\s*)?\b(?:from|import)[\s(]*"(?P<path>\.[^"]+)"
     (?:\),\s*"(?P<folder>\w+)")?""",
     re.VERBOSE,
 )
-
-
-def words(language: str, folders: Iterable[str] = FOLDERS) -> dict[str, Any]:
-    """The texts of a language, none of which is given twice."""
-
-    def once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-        counts = Counter(key for key, _ in pairs)
-        assert [key for key, count in counts.items() if count > 1] == []
-        return dict(pairs)
-
-    files = [WEB / "words" / folder / f"{language}.json" for folder in folders]
-    read = [json.loads(file.read_text(), object_pairs_hook=once) for file in files]
-    return once([pair for texts in read for pair in texts.items()])
 
 
 def fields(text: str | dict[str, str]) -> set[str]:

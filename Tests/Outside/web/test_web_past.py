@@ -6,7 +6,7 @@ from people import Site
 from playwright.sync_api import expect
 from screens import Screens
 from tabs import Tabs, confirm, press, sees, switch, write
-from test_web_writing import opened, person, stored
+from talks import opened, person, stored
 
 pytestmark = pytest.mark.slow
 

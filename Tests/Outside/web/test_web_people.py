@@ -8,19 +8,12 @@ from conftest import Serve
 from people import PASSWORD, Site
 from playwright.sync_api import expect
 from provider import Provider
-from rooms import Caller, Member
+from rooms import Caller, Member, new_operator
 from screens import Screens
 from servers import ROOT, Server, wait_until
 from tabs import Tabs, confirm, enter, go_to, handed_out, press, row, sees, switch, write
 
 pytestmark = pytest.mark.slow
-
-
-def new_operator(server: Server) -> Member:
-    """An account with the rights of an operator."""
-    olga = Member(server.sites[0])
-    Caller(olga.site, server.operator_token).change("POST", f"/admin/users/{olga.id}/make-admin")
-    return olga
 
 
 def test_profile_and_privacy(site: Site, tabs: Tabs) -> None:

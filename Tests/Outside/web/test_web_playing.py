@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from chromium import launch
 from encrypting import open_conversation
+from media_files import run
 from pairs import Pair
 from people import Site
 from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
@@ -16,7 +17,6 @@ from rooms import Member
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, press, row
-from test_locations import run
 
 pytestmark = pytest.mark.slow
 

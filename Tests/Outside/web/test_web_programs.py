@@ -19,10 +19,9 @@ from encrypting import SWITCH, add_member, message, open_conversation, open_deta
 from keyholders import Keyholder
 from people import Site
 from playwright.sync_api import Locator, Page, expect
-from rooms import Caller, Member
+from rooms import Caller, Member, new_operator
 from servers import Server, wait_until
 from tabs import Tabs, confirm, front, go_to, press, row, sees, switch, write
-from test_web_people import new_operator
 
 pytestmark = pytest.mark.slow
 

@@ -4,28 +4,24 @@ import pytest
 from cores import Core
 from encrypting import (
     answer,
+    holders,
+    is_held_back,
     message,
     open_conversation,
     open_settings,
     replace_keys,
+    says,
     secret_of,
+    sees_toast,
     shown_phrase,
     type_two_words,
+    unlocked,
 )
 from keyholders import IDENTITIES
 from people import Site
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Route, expect
 from screens import Screens
-from tabs import Tabs, confirm, press, write
-from test_web_encryption import holders, says, sees_toast, unlocked
-
-
-def is_held_back(page: Page, text: str) -> None:
-    """Writes a message, which must wait for the answer to a question."""
-    write(page, text)
-    waiting = page.locator(".msg.wait", has_text="Waits for your answer.")
-    expect(waiting.or_(message(page, text))).to_be_visible()
-    assert not message(page, text).count(), f"{text!r} was sent without a question"
+from tabs import Tabs, confirm, press
 
 
 def test_a_writer_is_stopped_although_nobody_has_renewed(site: Site, tabs: Tabs) -> None:

@@ -8,6 +8,9 @@ from cores import Core
 from encrypting import (
     answer,
     bar,
+    complains,
+    holders,
+    is_held_back,
     leave,
     message,
     open_conversation,
@@ -15,6 +18,7 @@ from encrypting import (
     phrase_of,
     replace_keys,
     restore,
+    says,
     secret_of,
     unlock,
 )
@@ -23,10 +27,7 @@ from keyholders import IDENTITIES, Keyholder, identity_body
 from nodes import Node
 from playwright.sync_api import Page, expect
 from screens import Screens
-from tabs import Tabs, press, reload, sees
-from test_web_data import NO_SERVER
-from test_web_encryption import complains, holders, says
-from test_web_replaced_keys import is_held_back
+from tabs import NO_SERVER, Tabs, press, reload, sees
 
 REPLACED = "The server offers keys that Bob had replaced"
 DROP_LISTS = """(user) => new Promise((resolve) => {

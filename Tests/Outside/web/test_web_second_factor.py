@@ -9,15 +9,15 @@ from urllib.parse import parse_qs, unquote, urlsplit
 import pytest
 from conftest import Serve
 from encrypting import message
+from media_files import scan
 from pairs import Pair, saved
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect
-from rooms import Caller, Member
+from rooms import Caller, Member, new_operator
 from screens import Screens
 from servers import Server
 from tabs import Tabs, confirm, enter, go_to, is_listed, press, reload, row, sees, write
-from test_web_parts import scan, words
-from test_web_people import new_operator
+from web_sources import words
 
 PATH = "/v1/me/second-factor"
 CODE = "[name=code]"

@@ -2,9 +2,9 @@
 
 from conftest import Serve
 from playwright.sync_api import expect
+from rooms import new_operator
 from screens import Screens
 from tabs import Tabs, confirm, go_to, press, sees
-from test_web_people import new_operator
 
 
 def test_the_server_page_asks_about_a_side_copy(serve: Serve, tabs: Tabs, screens: Screens) -> None:

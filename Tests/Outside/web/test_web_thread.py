@@ -5,7 +5,6 @@ import os
 import random
 import secrets
 from pathlib import Path
-from typing import Any
 
 import pytest
 from conftest import Serve, StartNodes
@@ -14,15 +13,15 @@ from encrypting import message, open_conversation, phrase_of, unlock
 from keeping import magpie
 from pairs import Pair
 from people import Site
-from playwright.sync_api import Browser, Locator, Page, expect
+from phones import Phone
+from playwright.sync_api import Browser, Page, expect
 from push_service import PushService
 from rooms import Member
 from screens import Screens
 from servers import wait_until
-from tabs import Tabs, confirm, has_its_files, is_listed, press, reload, row, sees
-from test_web_background import Phone
-from test_web_data import NO_SERVER
-from test_web_inbox import NOTE_ASKING, Team, frame, mark_read, send_all, texts
+from tabs import NO_SERVER, Tabs, confirm, has_its_files, is_listed, press, reload, row, sees
+from teams import NOTE_ASKING, mark_read, texts
+from thread_panel import Lunch, bodies, follow_link, in_panel, line, say
 from week import STORED, Device, Record
 
 pytestmark = pytest.mark.slow
@@ -49,79 +48,10 @@ AS_RELEASED = """(user) => new Promise((resolve) => {
 })"""
 
 
-def in_panel(page: Page, text: str) -> Locator:
-    """A message of the panel, by its own words."""
-    return page.locator("#details .msg", has=page.locator(".text", has_text=text))
-
-
-def bodies(page: Page, place: str = "#details") -> Locator:
-    return page.locator(f"{place} .msg .body")
-
-
-def line(page: Page, root: int) -> Locator:
-    """What leads from the conversation to a thread."""
-    return page.locator(f'#entries [data-thread="{root}"]')
-
-
 def choose(page: Page, text: str, action: str) -> None:
     """Uses the menu of a message in the panel."""
     in_panel(page, text).locator(".text").click(button="right")
     press(page, action)
-
-
-def say(page: Page, text: str) -> None:
-    """Types wherever the focus is, and sends."""
-    page.keyboard.type(text)
-    page.keyboard.press("Enter")
-
-
-def follow_link(page: Page, room: str, seq: int) -> None:
-    page.evaluate("hash => { location.hash = hash; }", f"{room}/{seq}")
-
-
-class Lunch(Team):
-    """Ben has also asked something, and has answered himself in its thread."""
-
-    def __init__(self, site: Site) -> None:
-        super().__init__(site)
-        self.root = self.do("send", text="Soup?")
-        self.do("send", text="Aside")
-        self.first = self.answer("Or bread?")
-
-    def answer(self, text: str, root: int = 0, **fields: object) -> int:
-        return self.do("send", text=text, thread=root or self.root, **fields)
-
-    def answers(self, count: int, root: int = 0) -> list[int]:
-        """Numbered replies."""
-        fields = [{"text": f"Reply {n}.", "thread": root or self.root} for n in range(count)]
-        return send_all(self.ben, [frame("send", self.room, **one) for one in fields])
-
-    def open(self, tabs: Tabs) -> Page:
-        page = tabs.sign_in(self.ada)
-        row(page, "Team").click()
-        return page
-
-    def message(self, text: str) -> Any:
-        """The message that begins so, once the server has it."""
-
-        def found() -> list[Any]:
-            entries = self.ben.get(f"{self.path}/entries?limit=200")["entries"]
-            messages = [entry.get("message", {}) for entry in entries]
-            return [one for one in messages if one.get("text", "").startswith(text)]
-
-        wait_until(lambda: bool(found()), f"the message {text!r}")
-        return found()[0]
-
-    def thread_of(self, text: str) -> int:
-        return int(self.message(text).get("thread", 0))
-
-    def summary(self, root: int = 0) -> Any:
-        """The thread as the server has it for Ada."""
-        return self.ada.get(f"{self.path}/threads/{root or self.root}?limit=1")["threads"][0]
-
-    def awaits(self, count: int, root: int = 0) -> None:
-        """Waits until the server counts so many replies as unread for Ada."""
-        wait_until(lambda: int(self.summary(root).get("unread", 0)) == count, f"{count} unread")
 
 
 @pytest.fixture

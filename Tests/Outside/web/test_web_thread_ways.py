@@ -3,13 +3,13 @@
 import pytest
 from cores import Core
 from people import Site
+from phones import Phone
 from playwright.sync_api import Browser, expect
 from rooms import Member
 from screens import Screens
 from tabs import Tabs, has_its_files, press, row, sees
-from test_web_background import Phone
-from test_web_inbox import mark_read, texts
-from test_web_thread import Lunch, bodies, follow_link, in_panel, line, say
+from teams import mark_read, texts
+from thread_panel import Lunch, bodies, follow_link, in_panel, line, say
 
 pytestmark = pytest.mark.slow
 

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 from conftest import Keep, Serve
+from media_files import picture
 from pairs import has_loaded
 from people import Site
 from playwright.sync_api import Browser, expect
@@ -13,7 +14,6 @@ from proxies import Nginx
 from rooms import Caller, Member
 from servers import BINARIES, free_port, wait_until
 from tabs import Tabs, confirm, enter, go_to, is_listed, press, row, sees
-from test_web_faults import picture
 
 PROXY = """server {{
     listen 127.0.0.1:{port};

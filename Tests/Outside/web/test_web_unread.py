@@ -4,13 +4,13 @@ import pytest
 from conftest import Serve
 from encrypting import message
 from people import Site
+from phones import Phone
 from playwright.sync_api import Browser, Page, expect
 from push_service import PushService
 from rooms import Member
 from servers import wait_until
 from tabs import Tabs, has_its_files, is_listed, press, reload, row, sees, write
-from test_web_background import Phone
-from test_web_inbox import Team, frame, mark_read, send_all, texts
+from teams import Team, frame, mark_read, send_all, texts
 from week import STORED, Device, Record
 
 pytestmark = pytest.mark.slow

@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 from rooms import Member
 from servers import wait_until
 from tabs import Tabs, press, reload, row, write
-from test_web_faults import Talk, message
+from talks import Talk, message
 
 pytestmark = pytest.mark.slow
 

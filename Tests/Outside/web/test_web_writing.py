@@ -6,48 +6,22 @@ With --screenshots, each screen is pictured light and dark, wide and narrow.
 import re
 import secrets
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
 from encrypting import message, open_conversation, set_up, turn_on
-from keyholders import Keyholder
 from people import Site
 from playwright.sync_api import Locator, Page, expect
 from rooms import Member
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, has_its_files, press, row, sees, write
+from talks import opened, person, stored
 
 pytestmark = pytest.mark.slow
 
 OUTSIDE = "Cleo is not in this conversation and gets no notification."
 NOBODY = "notifies nobody. Type @ and choose a person from the list."
-
-
-def person(site: Site, shown: str) -> Keyholder:
-    """A new account with that shown name."""
-    name = f"{shown.lower()}.{secrets.token_hex(3)}"
-    return Keyholder(site, site.register(username=name, displayName=shown))
-
-
-def opened(tabs: Tabs, who: Member, title: str, *, phone: bool = False) -> Page:
-    """A new tab with a conversation open."""
-    page = tabs.sign_in(who, phone=phone)
-    row(page, title).click()
-    expect(page.locator("#text")).to_be_visible()
-    return page
-
-
-def stored(reader: Member, room: str, text: str) -> Any:
-    """The message with this text, once the server has it."""
-
-    def found() -> list[Any]:
-        entries = reader.get(f"/v1/conversations/{room}/entries?limit=20")["entries"]
-        return [e["message"] for e in entries if e.get("message", {}).get("text") == text]
-
-    wait_until(lambda: bool(found()), f"the message {text!r}")
-    return found()[-1]
 
 
 def notes(page: Page) -> Locator:

@@ -1,4 +1,4 @@
-"""The people and devices of test_web_week.py, and the record of what they wrote."""
+"""People with devices that go offline and get pushes, and the record of what they wrote."""
 
 import json
 import re
