@@ -24,7 +24,7 @@ from tabs import NO_NODE, Tabs, confirm, enter, go_to, is_listed, press, row, se
 PLAIN_HOST = "node{}.test"
 HAS_PRELOADED = """() => {
   const has = (name) => performance.getEntriesByName(new URL(name, location.href).href).length;
-  const files = Object.keys(self.FILES || {}).filter((name) => /[.]js$|^emoji(?!.names.(?!en))/.test(name));
+  const files = Object.keys(self.FILES || {}).filter((name) => /(?<!worker)[.]js$|^emoji(?!.names.(?!en))/.test(name));
   return files.length > 0 && files.every(has);
 }"""
 TIMED = [pytest.mark.slow, pytest.mark.timed]

@@ -15,6 +15,7 @@ import { el } from "./dom.js";
 import { withWords } from "./words.js";
 
 for (const href of Object.keys(self.FILES))
-  if (href.endsWith(".js")) document.head.append(el("link", { rel: "modulepreload", href }));
+  if (href.endsWith(".js") && !href.endsWith("worker.js"))
+    document.head.append(el("link", { rel: "modulepreload", href }));
 startPainter();
 withWords(loadEmoji, "encryption").catch(ignoreExpected);
