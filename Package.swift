@@ -209,21 +209,20 @@ folder(
         "WireProtocol", ["Bytes", "Encodings", "ChatModel", protobuf], exclude: ["magpie.proto"],
         // The scanners of frames hold a `Span`.
         settings: optimized + [.enableExperimentalFeature("Lifetimes")]),
+    library("Routing", ["ChatModel", "Session", "WireProtocol"]),
     library("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session", "WireProtocol"]),
     library("RelayCache", ["Bytes", "Platform", "ChatModel"]),
     library(
         "SlackAPI",
         [
             "Bytes", "Platform", "Secrets", "Encodings", "Outbound", "ChatModel", "ChatText",
-            "Session",
-            "WebSocketCodec", logging, nioCore, nioHTTP1,
+            "Session", "WebSocketCodec", "WireProtocol", "Routing", logging, nioCore, nioHTTP1,
         ], settings: unoptimizedInTests),
     library(
         "Gateway",
         [
-            "Bytes", "Platform", "Encodings", "ChatModel", "ChatText", "FanOut", "Session",
-            "WebSocketCodec",
-            "WireProtocol", "RelayLink", "SlackAPI", httpTypes, hummingbird, hummingbirdCore,
+            "Bytes", "Platform", "Encodings", "ChatModel", "FanOut", "Session", "WebSocketCodec",
+            "WireProtocol", "Routing", "RelayLink", httpTypes, hummingbird, hummingbirdCore,
             lifecycle, logging, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioPosix,
             nioSSL,
         ]),
@@ -250,8 +249,7 @@ folder(
     library(
         "MagpieClient",
         [
-            "Bytes", "Platform", "Encodings", "ChatModel", "WebSocketCodec", "WireProtocol",
-            nioCore, nioHTTP1,
+            "Bytes", "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", nioCore, nioHTTP1,
             nioPosix, nioSSL,
         ]),
     library("EncryptionCore", ["Bytes", "Platform", "Secrets", "ChatModel"]),
@@ -280,8 +278,8 @@ folder(
         [
             "Bytes", "Platform", "Secrets", "Archive", "SortedTable", "LSMTree", "SearchIndex",
             "BlobStore", "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine",
-            "ChatSearch", "ChatMedia", "MediaPrivacy", "Backup", "Session", "NodeCore",
-            "NodeDirectory",
+            "ChatSearch", "ChatMedia", "MediaPrivacy", "Backup", "Session", "WireProtocol",
+            "Routing", "NodeCore", "NodeDirectory",
         ]),
     library(
         "ClusterControl",
@@ -294,15 +292,17 @@ folder(
         [
             "Bytes", "Platform", "RecordLog", "LSMTree", "Presence", "BlobStore", "RaftCore",
             "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
-            "FanOut", "Session", "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
+            "FanOut", "Session", "WireProtocol", "Routing", "NodeCore", "NodeDirectory",
+            "NodeFeatures", "ClusterControl",
         ]),
     library(
         "MagpieServer",
         [
             "CZlib", "Bytes", "Platform", "Secrets", "Encodings", "Outbound", "RecordLog",
             "LSMTree", "PeerLink",
-            "ShardStore", "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "RelayLink",
-            "RelayCache", "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient",
+            "ShardStore", "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session",
+            "WireProtocol", "Routing", "RelayLink", "RelayCache", "SlackAPI", "Gateway", "Relay",
+            "WebPush", "ACME", "WebClient",
             "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode",
             asyncHTTPClient, lifecycle, logging, nioCore, nioHTTP1, nioPosix, signals, yams,
         ], settings: unoptimized),
@@ -434,7 +434,7 @@ folder(
         "Gateway",
         [
             "Bytes", "Secrets", "ChatModel", "FanOut", "Session", "WebSocketCodec", "WireProtocol",
-            logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+            "Routing", "MagpieServer", logging, nioCore, nioHTTP1, nioPosix, nioSSL,
         ]),
     tests(
         "ACME", ["CCrypto", "Bytes", "Platform", "Secrets", logging, nioCore, nioHTTP1, nioPosix]))
@@ -445,7 +445,7 @@ folder(
         "MagpieClient",
         [
             "Bytes", "Platform", "Secrets", "ChatModel", "WebSocketCodec", "WireProtocol",
-            "TestSupport", "Simulation", nioCore, nioHTTP1, nioPosix, nioSSL,
+            "TestSupport", "Simulation", "Fuzz", nioCore, nioHTTP1, nioPosix, nioSSL,
         ], copies: ["Golden"]),
     tests(
         "MagpieEncryption",
@@ -461,14 +461,16 @@ folder(
             "Bytes", "Platform", "Secrets", "LSMTree", "SearchIndex", "BlobStore", "RaftCore",
             "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
             "FanOut", "Session", "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
-            "WebSocketCodec", "WireProtocol", "Gateway", "TestSupport", "Simulation", "Fuzz",
+            "WebSocketCodec", "WireProtocol", "Routing", "Gateway", "TestSupport", "Simulation",
+            "Fuzz",
             "CAllocationCount", logging, nioCore, nioEmbedded,
         ], copies: ["Golden"]),
     tests(
         "MagpieServer",
         [
             "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "ShardStore", "ChatModel",
-            "ChatSearch", "ChatMedia", "Session", "WireProtocol", "Gateway", "MagpieClient",
+            "ChatSearch", "ChatMedia", "Session", "WireProtocol", "Routing", "Gateway",
+            "MagpieClient",
             "NodeCore", "NodeFeatures", "ClusterControl", "ChatNode", logging, nioCore, nioPosix,
         ]),
     tests(
@@ -489,13 +491,15 @@ folder(
         [
             "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "BlobStore", "RaftCore",
             "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
-            "Backup", "FanOut", "Session", "RelayLink", "RelayCache", "NodeCore", "NodeDirectory",
-            "ClusterControl", "ChatNode", "SimulatedPlatform",
+            "Backup", "FanOut", "Session", "WireProtocol", "Routing", "RelayLink", "RelayCache",
+            "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode",
+            "SimulatedPlatform",
         ]),
     library(
         "Fuzz",
         [
-            "Bytes", "Platform", "Archive", "RecordLog", "SortedTable", "LSMTree", "SearchIndex",
+            "Bytes", "Platform", "Encodings", "Archive", "RecordLog", "SortedTable", "LSMTree",
+            "SearchIndex",
             "BlobStore", "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel",
             "ChatEngine", "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy",
             "Backup", "FanOut", "Session", "WireProtocol", "RelayLink", "EncryptionCore",

@@ -73,11 +73,11 @@ final class ChatText {
                 + messages.map { Self.words($0.content) }.joined(separator: ", ")
         case .encryption(let command): named(Self.words(command))
         case .user(let command): Self.name(ofCase: command)
-case .conversation(let command): Self.name(ofCase: command)
-case .feed(let command): Self.name(ofCase: command)
-case .blob(let command): Self.name(ofCase: command)
-case .cluster(let command): Self.name(ofCase: command)
-default: Self.name(ofCase: command)
+        case .conversation(let command): Self.name(ofCase: command)
+        case .feed(let command): Self.name(ofCase: command)
+        case .blob(let command): Self.name(ofCase: command)
+        case .cluster(let command): Self.name(ofCase: command)
+        default: Self.name(ofCase: command)
         }
     }
 

@@ -26,7 +26,7 @@ final class Accounts: Sendable {
         let all = try await context.step("users", usernames, parallelism: parallelism) { username in
             let answer = try await Self.enter(username, password, context)
             return Account(
-                username: username, id: answer.session.user.id, token: answer.session.token)
+                username: username, id: answer.user.id, token: answer.token)
         }
         accounts = Mutex(all)
     }
@@ -38,26 +38,30 @@ final class Accounts: Sendable {
     func signInAgain(_ index: Int) async throws {
         let username = self[index].username
         let body = SignInRequest(username: username, password: password, deviceName: "magpie-load")
-        let answer = try await context.persist { try await $0.signIn(body) }
-        accounts.withLock { $0[index].token = answer.session.token }
+        let answer = try await context.persist {
+            try await $0.send(SignInCalls.createSession(body))
+        }
+        accounts.withLock { $0[index].token = answer.token }
     }
 
     private static func enter(
         _ username: String, _ password: String, _ context: LoadContext
-    ) async throws -> SignedInAnswer {
+    ) async throws -> SignedIn {
         do {
             return try await context.persist { api in
-                try await api.register(
-                    Registration(
-                        username: username, password: password, displayName: nil,
-                        deviceName: "magpie-load"))
+                try await api.send(
+                    SignInCalls.createAccount(
+                        Registration(
+                            username: username, password: password, displayName: nil,
+                            deviceName: "magpie-load")))
             }
         } catch let error as ServiceError where error.code == .conflict {
             do {
                 return try await context.persist { api in
-                    try await api.signIn(
-                        SignInRequest(
-                            username: username, password: password, deviceName: "magpie-load"))
+                    try await api.send(
+                        SignInCalls.createSession(
+                            SignInRequest(
+                                username: username, password: password, deviceName: "magpie-load")))
                 }
             } catch let error as ServiceError where error.code == .unauthenticated {
                 throw LoadFailure("user \(username) exists with another password (--tag)")

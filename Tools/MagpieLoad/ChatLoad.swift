@@ -62,7 +62,9 @@ final class ChatLoad: Sendable {
                 members: members.dropFirst().map { accounts[$0].id }, title: "load \(index)",
                 cid: Self.cid(runID, 1, UInt64(index)))
             let group = try await context.persist {
-                try await $0.createConversation(body, token: founder.token)
+                try await $0.send(
+                    ConversationCalls.createConversation(body, nil), token: founder.token
+                ).view
             }
             return Room(id: group.state.conversation, members: members)
         }

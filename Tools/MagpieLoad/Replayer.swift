@@ -26,12 +26,14 @@ struct Replayer: Sendable {
             members: first, title: String(conversation.name.prefix(60)),
             cid: names.groupID(conversation.name))
         let group = try await context.persist {
-            try await $0.createConversation(body, token: founder.token)
+            try await $0.send(ConversationCalls.createConversation(body, nil), token: founder.token)
+                .view
         }
         for user in others.dropFirst(1_000) {
             try await context.persist {
-                try await $0.putMember(
-                    user, role: .member, in: group.state.conversation, token: founder.token)
+                try await $0.send(
+                    ConversationCalls.setMember(group.state.conversation, user, .member),
+                    token: founder.token)
             }
         }
         return group.state.conversation

@@ -34,7 +34,8 @@ struct Verifier: Sendable {
             do {
                 let token = accounts[reader].token
                 page = try await context.persist {
-                    try await $0.page(group, .after(after), token: token)
+                    try await $0.send(
+                        PageCalls.listEntries(group, (.after(after), 200), true), token: token)
                 }
             } catch let error as ServiceError {
                 return "can't be read after seq \(seq): \(error.code.rawValue): \(error.detail)"

@@ -72,15 +72,17 @@ enum House {
         "WireProtocol": [
             "Encodings", "ChatModel", "Foundation", "FoundationEssentials", "SwiftProtobuf",
         ],
+        "Routing": ["ChatModel", "Session", "WireProtocol"],
         "RelayLink": ["ChatModel", "FanOut", "Session", "WireProtocol"],
         "RelayCache": ["Platform", "ChatModel"],
         "SlackAPI": [
             "Encodings", "Platform", "Secrets", "Outbound", "ChatModel", "ChatText", "Session",
-            "WebSocketCodec", "Logging", "NIOCore", "NIOHTTP1",
+            "WebSocketCodec", "WireProtocol", "Routing", "Logging",
+            "NIOCore", "NIOHTTP1",
         ],
         "Gateway": [
-            "Encodings", "Platform", "ChatModel", "ChatText", "FanOut", "Session", "WebSocketCodec",
-            "WireProtocol", "RelayLink", "SlackAPI", "FoundationEssentials", "HTTPTypes",
+            "Encodings", "Platform", "ChatModel", "FanOut", "Session", "WebSocketCodec",
+            "WireProtocol", "Routing", "RelayLink", "FoundationEssentials", "HTTPTypes",
             "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOHTTPTypes",
             "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
         ],
@@ -100,8 +102,7 @@ enum House {
         // Clients
         "WebClient": ["FoundationEssentials"],
         "MagpieClient": [
-            "Encodings", "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "NIOCore",
-            "NIOHTTP1",
+            "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "NIOCore", "NIOHTTP1",
             "NIOPosix", "NIOSSL",
         ],
         "EncryptionCore": ["Platform", "Secrets", "ChatModel", "FoundationEssentials"],
@@ -121,7 +122,8 @@ enum House {
         "NodeFeatures": [
             "Platform", "Secrets", "Archive", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
             "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch",
-            "ChatMedia", "MediaPrivacy", "Backup", "Session", "NodeCore", "NodeDirectory",
+            "ChatMedia", "MediaPrivacy", "Backup", "Session", "WireProtocol", "Routing", "NodeCore",
+            "NodeDirectory",
         ],
         "ClusterControl": [
             "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
@@ -130,12 +132,14 @@ enum House {
         "ChatNode": [
             "Platform", "RecordLog", "LSMTree", "Presence", "BlobStore", "RaftCore", "Replication",
             "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "FanOut", "Session",
-            "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
+            "WireProtocol", "Routing", "NodeCore", "NodeDirectory", "NodeFeatures",
+            "ClusterControl",
         ],
         "MagpieServer": [
             "Encodings", "Platform", "Secrets", "Outbound", "RecordLog", "LSMTree", "PeerLink",
             "ShardStore",
-            "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "RelayLink", "RelayCache",
+            "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "WireProtocol", "Routing",
+            "RelayLink", "RelayCache",
             "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient", "NodeCore",
             "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode", "AsyncHTTPClient",
             "CZlib", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "ServiceLifecycle",

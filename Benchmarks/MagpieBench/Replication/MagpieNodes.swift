@@ -114,9 +114,9 @@ final class MagpieNodes {
             for conversation in user.conversations {
                 var seq: EntrySequence = 0
                 while true {
-                    let page = try await api.page(
-                        conversation, .after(seq), limit: 200, token: user.token
-                    )
+                    let page = try await api.send(
+                        PageCalls.listEntries(conversation, (.after(seq), 200), true),
+                        token: user.token)
                     for entry in page.entries {
                         guard case .message(let message) = entry.body, let cid = entry.cid else {
                             continue
@@ -143,18 +143,19 @@ final class MagpieNodes {
 extension APIClient {
     /// Creates an account and signs it in.
     func register(named name: String) async throws -> (user: UserID, token: String) {
-        let session = try await register(
-            Registration(
-                username: name, password: "correct horse battery", displayName: nil,
-                deviceName: "magpie-bench")
-        ).session
+        let session = try await send(
+            SignInCalls.createAccount(
+                Registration(
+                    username: name, password: "correct horse battery", displayName: nil,
+                    deviceName: "magpie-bench")))
         return (session.user.id, session.token)
     }
 
     /// Creates a group without a title.
     func createGroup(with members: [UserID], token: String) async throws -> ConversationID {
         let change = ChangeRequest.createGroup(members: members, title: "", cid: nil)
-        return try await createConversation(change, token: token).state.conversation
+        return try await send(ConversationCalls.createConversation(change, nil), token: token).view
+            .state.conversation
     }
 }
 

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The header and each manifest are stored more than once, because all else is useless without
 /// them. A copy that 0.3.0 did not write is no fault when it is missing.
 extension Repository {

@@ -1,5 +1,5 @@
 package import BlobStore
-package import Bytes
+import Bytes
 package import ChatModel
 
 /// What nodes say to each other about files, on their bulk channels. Any frame may be lost or come

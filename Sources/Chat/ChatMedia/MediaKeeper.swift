@@ -1,6 +1,6 @@
 package import BlobStore
 import Bytes
-import ChatEngine
+package import ChatEngine
 package import ChatModel
 package import Platform
 package import Replication

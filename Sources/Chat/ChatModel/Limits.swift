@@ -20,6 +20,8 @@ package struct Limits: Equatable, Sendable {
     package var nameBytes = 1_024
     /// Entries of a page.
     package let pageMax = 200
+    /// Bytes of a page over HTTP; a longer one gets fewer entries, as on a WebSocket.
+    package static let pageBytesMax = 512 << 10
     /// Entries of a page when none is asked for.
     package let pageDefault = 50
     /// Conversations in one `changed`.

@@ -1,9 +1,10 @@
 internal import ChatModel
+internal import WireProtocol
 
 extension ChatClient {
     /// The key to subscribe with at a push service: a P-256 point in Base64URL.
     public func pushKey() async throws(ChatError) -> String {
-        try await call { try await api.pushKey() }
+        try await call { try await api.send(PushCalls.getPushKey()) }
     }
 
     /// Has messages pushed to this device, in place of an earlier subscription. `p256dh` and `auth`
@@ -16,17 +17,16 @@ extension ChatClient {
         var subscription = PushSubscription(
             endpoint: endpoint, publicKey: p256dh, secret: auth, page: page ?? "")
         subscription.wantsOnlyMentions = onlyMentions
-        try await call { [subscription] in try await api.setSubscription(subscription, token: token)
-        }
+        try await ask(PushCalls.subscribeToPush(subscription))
     }
 
     /// Ends this device's subscription, if it has one.
     public func unsubscribeFromPush() async throws(ChatError) {
-        try await call { try await api.setSubscription(nil, token: token) }
+        try await ask(PushCalls.unsubscribeFromPush())
     }
 
     /// Returns once the push service has taken a test push for this device.
     public func testPush() async throws(ChatError) {
-        try await call { try await api.testPush(token: token) }
+        try await ask(PushCalls.testPush())
     }
 }

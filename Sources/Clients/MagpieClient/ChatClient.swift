@@ -1,7 +1,7 @@
 package import ChatModel
 internal import NIOCore
 internal import Platform
-package import WireProtocol
+internal import WireProtocol
 
 /// A signed-in user of a Magpie server.
 ///
@@ -55,12 +55,12 @@ public final class ChatClient: Sendable {
     private let finish: @Sendable () -> Void
 
     private init(
-        _ entrance: Entrance, _ answer: SignedInAnswer, records: [String: [UInt8]],
+        _ entrance: Entrance, _ answer: SignedIn, records: [String: [UInt8]],
         makeEncryption: (ClientParts) -> (any ClientEncryption)?
     ) async {
-        let user = answer.session.user.id
+        let user = answer.user.id
         userID = user.description
-        currentToken = CurrentToken(answer.session.token)
+        currentToken = CurrentToken(answer.token)
         router = entrance.router
         random = entrance.random
         api = APIClient(router, .binary)
@@ -86,7 +86,7 @@ public final class ChatClient: Sendable {
             reacted.continuation.finish()
         }
         connection = ClientConnection(
-            addresses: entrance.addresses, trust: entrance.trust, token: answer.session.token,
+            addresses: entrance.addresses, trust: entrance.trust, token: answer.token,
             options: Entrance.options, on: entrance.loop, random: random
         ) { [outbox, encryption, news = entrance.news.continuation] event in
             encryption?.hear(event)
@@ -107,7 +107,7 @@ public final class ChatClient: Sendable {
             given: entrance.addresses, user: user, token: currentToken, router: router,
             connection: connection, on: entrance.loop, seed: random.word())
         await scout.start(answer, news: entrance.news.stream)
-        if answer.session.user.isBot { return }
+        if answer.user.isBot { return }
         // A person's token lasts a day at least, so several attempts may fail.
         entrance.loop.scheduleRepeatedTask(initialDelay: .hours(4), delay: .hours(4)) {
             [weak self] timer in
@@ -134,7 +134,7 @@ public final class ChatClient: Sendable {
     }
 
     func renewToken() async throws {
-        let token = try await api.refresh(token: token).session.token
+        let token = try await api.send(SignInCalls.refreshSession(), token: token).token
         currentToken.value = token
         connection.setToken(token)
     }
@@ -158,10 +158,11 @@ public final class ChatClient: Sendable {
         invite: String? = nil, authority: String? = nil, outbox: (any OutboxStore)? = nil
     ) async throws(ChatError) -> ChatClient {
         try await enter(urls: urls, authority: authority, outbox: outbox) { api in
-            try await api.register(
-                Registration(
-                    username: username, password: password, displayName: displayName,
-                    deviceName: "", invite: invite))
+            try await api.send(
+                SignInCalls.createAccount(
+                    Registration(
+                        username: username, password: password, displayName: displayName,
+                        deviceName: "", invite: invite)))
         }
     }
 
@@ -182,8 +183,10 @@ public final class ChatClient: Sendable {
         outbox: (any OutboxStore)? = nil
     ) async throws(ChatError) -> ChatClient {
         try await enter(urls: urls, authority: authority, outbox: outbox) { api in
-            try await api.signIn(
-                SignInRequest(username: username, password: password, code: code, deviceName: ""))
+            try await api.send(
+                SignInCalls.createSession(
+                    SignInRequest(
+                        username: username, password: password, code: code, deviceName: "")))
         }
     }
 
@@ -200,14 +203,14 @@ public final class ChatClient: Sendable {
     /// Makes the client of the session that `call` opens.
     package static func enter(
         urls: [String], authority: String?, outbox: (any OutboxStore)?,
-        _ call: (APIClient) async throws -> SignedInAnswer,
+        _ call: (APIClient) async throws -> SignedIn,
         encryption: (ClientParts) -> (any ClientEncryption)? = { _ in nil }
     ) async throws(ChatError) -> ChatClient {
         let entrance = try Entrance(urls: urls, authority: authority, store: outbox)
         let records = try await entrance.openStore()
         do {
             let answer = try await call(APIClient(entrance.router, .binary))
-            if answer.session.needsSecondFactor { throw ServiceError.secondFactorIsRequired }
+            if answer.needsSecondFactor { throw ServiceError.secondFactorIsRequired }
             return await ChatClient(entrance, answer, records: records, makeEncryption: encryption)
         } catch {
             await entrance.close()
@@ -243,14 +246,14 @@ public final class ChatClient: Sendable {
     }
 
     private func create(_ change: ChangeRequest) async throws(ChatError) -> String {
-        let view = try await call { try await api.createConversation(change, token: token) }
+        let view = try await ask(ConversationCalls.createConversation(change, nil)).view
         return view.state.conversation.description
     }
 
     /// A group's title, picture and description.
     public func group(_ conversation: String) async throws(ChatError) -> ChatGroup {
         let room: ConversationID = try id(conversation, "conversation")
-        return ChatGroup(try await call { try await api.conversation(room, token: token) })
+        return ChatGroup(try await ask(ConversationCalls.getConversation(room)))
     }
 
     /// Changes a group, as its admins and owners may; nil keeps and empty clears. `avatar` is the
@@ -260,7 +263,7 @@ public final class ChatClient: Sendable {
     ) async throws(ChatError) {
         let room: ConversationID = try id(conversation, "conversation")
         let change = GroupProfile(avatar: avatar, description: description)
-        try await call { try await api.setProfile(change, of: room, token: token) }
+        try await ask(ConversationCalls.updateConversation(room, .init(profile: change)))
     }
 
     /// The replies to a message, newest first. `cursor` is an earlier part's; `limit` is 1…100.
@@ -275,7 +278,7 @@ public final class ChatClient: Sendable {
 
     /// The Jitsi server for calls, if the operator has named one.
     public func jitsiURL() async throws(ChatError) -> String? {
-        try await call { try await api.jitsiURL(token: token) }
+        try await ask(ProfileCalls.getMe()).jitsiURL
     }
 
     /// Messages of a conversation in order: those after a position, or the newest ones. Entries
@@ -286,7 +289,7 @@ public final class ChatClient: Sendable {
     ) async throws(ChatError) -> [ChatMessage] {
         let room: ConversationID = try id(conversation, "conversation")
         let anchor: PageAnchor = seq.map { .after($0) } ?? .newest
-        let page = try await call { try await api.page(room, anchor, limit: limit, token: token) }
+        let page = try await ask(PageCalls.listEntries(room, (anchor, limit), true))
         let entries = page.entries.filter { $0.conversation == room }
         return try await read(entries).compactMap { ChatMessage($0) }
     }
@@ -431,7 +434,7 @@ public final class ChatClient: Sendable {
     /// The positions of the pinned messages that the user may read, ascending.
     public func pins(in conversation: String) async throws(ChatError) -> [UInt64] {
         let room: ConversationID = try id(conversation, "conversation")
-        return try await call { try await api.conversation(room, token: token).pins }
+        return try await ask(ConversationCalls.getConversation(room)).pins
     }
 
     func change(

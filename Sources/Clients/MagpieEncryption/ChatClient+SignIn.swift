@@ -24,7 +24,7 @@ extension ChatClient {
             username: username, password: password, displayName: displayName, deviceName: "",
             invite: invite)
         return try await enter(urls, authority, outbox, encryption) {
-            try await $0.register(registration)
+            try await $0.send(SignInCalls.createAccount(registration))
         }
     }
 
@@ -35,15 +35,17 @@ extension ChatClient {
         outbox: (any OutboxStore)? = nil, encryption: any EncryptionStore
     ) async throws(ChatError) -> ChatClient {
         try await enter(urls, authority, outbox, encryption) {
-            try await $0.signIn(
-                SignInRequest(username: username, password: password, code: code, deviceName: ""))
+            try await $0.send(
+                SignInCalls.createSession(
+                    SignInRequest(
+                        username: username, password: password, code: code, deviceName: "")))
         }
     }
 
     /// The store is read first, so that a wrong one creates neither an account nor a device.
     private static func enter(
         _ urls: [String], _ authority: String?, _ outbox: (any OutboxStore)?,
-        _ store: any EncryptionStore, _ call: (APIClient) async throws -> SignedInAnswer
+        _ store: any EncryptionStore, _ call: (APIClient) async throws -> SignedIn
     ) async throws(ChatError) -> ChatClient {
         let records: [String: [UInt8]]
         do {

@@ -2,6 +2,7 @@ import ChatModel
 import Logging
 import Session
 import Synchronization
+import WireProtocol
 
 /// The log lines that tell an operator who did what, and from where: sign-ins, refusals, changes
 /// of accounts, memberships and erasures, and what operators do. Never what people write, never a
@@ -29,9 +30,9 @@ final class Audit: Sendable {
     /// One line; `refusal` when it was not done, or when nobody knows whether it was.
     func note(
         _ what: String, by user: String? = nil, from address: String,
-        _ details: Logger.Metadata = [:], refusal: ServiceError? = nil
+        _ details: [String: String] = [:], refusal: ServiceError? = nil
     ) {
-        var metadata = details
+        var metadata: Logger.Metadata = details.mapValues { .string($0) }
         if refusal != nil {
             let (isNoted, unnoted) = countRefusal()
             guard isNoted else { return }
@@ -60,12 +61,6 @@ final class Audit: Sendable {
         }
     }
 
-    /// What somebody typed as a user name, when it can be one; people type passwords there, too.
-    static func name(typed text: String) -> String? {
-        let name = UserName.fold(text)
-        return UserName.objection(to: name) == nil ? name : nil
-    }
-
     /// Whether a change is worth a line: not what people write, nor what they have read.
     static func concerns(_ change: ChangeRequest) -> Bool {
         switch change {
@@ -80,47 +75,13 @@ final class Audit: Sendable {
         _ change: ChangeRequest, by identity: Identity, from address: String,
         _ result: Result<CommandResult, ServiceError>
     ) {
-        let what: String
-        var details: Logger.Metadata
-        switch change {
-        case .message(let message):
-            guard case .erase(let target) = message.change, let place = message.conversation
-            else { return }
-            what = "message erased"
-            details = ["conversation": "\(place)", "seq": "\(target)"]
-        case .changeMember(let conversation, let user, let role):
-            what = role == nil ? "member removed" : "member changed"
-            details = ["conversation": "\(conversation)", "member": "\(user)"]
-            if let role { details["role"] = "\(role)" }
-        case .createGroup(let members, _, _):
-            what = "group made"
-            details = ["members": "\(members.count)"]
-            if case .success(.conversation(let id, _)) = result {
-                details["conversation"] = "\(id)"
-            }
-        case .setRule(let conversation, let rule):
-            what =
-                switch rule {
-                case .openHistory(let isOn): "history \(isOn ? "opened" : "closed") to newcomers"
-                case .open(let isOn): isOn ? "group opened" : "group closed"
-                case .adminsOnly(let isOn): isOn ? "only admins write" : "all members write"
-                case .openPast: "past opened to all members"
-                }
-            details = ["conversation": "\(conversation)"]
-        case .setRetention(let conversation, let choice):
-            what = "retention chosen"
-            details = [
-                "conversation": "\(conversation)", "retention": "\(Self.words(for: choice))",
-            ]
-        case .mark, .markPart, .createDirect, .setTitle, .setGroupProfile:
-            return
-        }
+        guard let line = AuditLine(change, try? result.get()) else { return }
         var refusal: ServiceError?
         switch result {
         case .success(.refused(let error)), .failure(let error): refusal = error
         case .success: break
         }
-        note(what, by: "\(identity.user)", from: address, details, refusal: refusal)
+        note(line.what, by: "\(identity.user)", from: address, line.details, refusal: refusal)
     }
 }
 

@@ -4,6 +4,7 @@ import HummingbirdCore
 package import Logging
 package import NIOCore
 import NIOPosix
+package import Routing
 import ServiceLifecycle
 package import Session
 import Synchronization
@@ -12,7 +13,7 @@ import Synchronization
 /// certificate another one that sends plain requests there.
 ///
 /// `run` serves until the surrounding service group begins a graceful shutdown or ``stop()`` is
-/// called. Until ``open(_:_:)`` it says that the node is alive and what it waits for. Stopping: no
+/// called. Until it is opened, it says that the node is alive and what it waits for. Stopping: no
 /// more connections are accepted; every WebSocket is told `closing` 4000 with a wait of its own and
 /// closed; requests under way finish; what is left after ``GatewayConfiguration/shutdownTimeout``
 /// is cut off. Then `run` returns.
@@ -38,15 +39,15 @@ package final class Gateway: Sendable {
     /// From now on clients are served by this node. `nodeURLs` gives the URLs of all nodes on the
     /// cluster's map, also of those that are down; none for a node that is alone.
     package func open(
-        _ node: NodePorts, _ host: any GatewayHost,
+        _ node: NodePorts, _ routes: Routes, _ host: any GatewayHost,
         nodeURLs: @escaping @Sendable () -> [String] = { [] }
     ) {
         let audit = Audit(logger: logger, clock: host.wallMilliseconds)
-        let routes = Routes(node: node, host: host, reception: reception, audit: audit)
+        let dispatcher = Dispatcher(node: node, host: host, reception: reception, audit: audit)
         reception.open(
             Reception.House(
                 .node(
-                    node, routes: routes.router().buildResponder(),
+                    node, routes: dispatcher.router(routes).buildResponder(),
                     RelayDesk(node: node.sockets, host: host, audit: audit)),
                 loops: SocketLoops(
                     group, node: node.sockets, host: host, configuration: configuration,

@@ -1,6 +1,5 @@
 package import ChatModel
 package import NIOCore
-package import SlackAPI
 
 /// What the front end is told at start, and every bound of its own in one place.
 package struct GatewayConfiguration: Sendable {
@@ -21,12 +20,12 @@ package struct GatewayConfiguration: Sendable {
     package var clusterFiles: (@Sendable (_ nodeURLs: [String]) -> [String: StaticFile])?
     /// The Jitsi server on which clients open calls.
     package var jitsiURL: String?
-    /// The organisation's sign-in, if it has one; asked only once the node is open.
-    package var provider: @Sendable () -> (any SignInProvider)? = { nil }
-    /// Web Push, unless it is off; asked only once the node is open.
-    package var push: @Sendable () -> (any PushPort)? = { nil }
-    /// Webhooks and bots; asked only once the node is open.
-    package var slack: @Sendable () -> SlackService? = { nil }
+    /// What people call the organisation's provider, if there is one.
+    package var providerName: String?
+    /// Makes the handler of a bot's WebSocket; nil unless the ticket is one of this server.
+    package var botSocket: @Sendable (_ ticket: String, any Channel) -> (any ChannelHandler)? = {
+        _, _ in nil
+    }
 
     /// By how many times the limits of one network are higher than usual; nil: it has none.
     package var rateFactor: Int? = 1
@@ -49,8 +48,6 @@ package struct GatewayConfiguration: Sendable {
     package var bodyBytesMax = 256 << 10
     /// So long a request's body may be slow, see ``BodyPace``.
     package var bodyGrace = TimeAmount.seconds(30)
-    /// Bytes of a page of entries; a longer one gets fewer, as on a WebSocket.
-    package let pageBytesMax = 512 << 10
     /// Until the first request's head is here.
     package var headerTimeout = TimeAmount.seconds(10)
     /// A kept connection without a request.

@@ -1,5 +1,4 @@
 package import ChatModel
-package import Session
 
 /// What connections and sockets need from the program around them, be it a node or a relay.
 package protocol EdgeHost: Sendable {
@@ -26,9 +25,6 @@ package protocol GatewayHost: EdgeHost {
     func nodes() -> [NodeView]
     /// The node where a user's sockets should go; nil: this one.
     func home(of user: UserID, isSigningIn: Bool) -> NodeView?
-    /// Carries out a request whose right is checked. `asker` is the operator's account, or nil for
-    /// the operator's token. Throws ``ServiceError``.
-    func administer(_ request: AdminRequest, by asker: Identity?) async throws -> AdminAnswer
     /// Returns once the node has any new key that another node has answered for.
     func confirmKey() async throws
     /// Whether a token proves that the operator asks.

@@ -78,7 +78,7 @@ final class LinkUpgrade: @unchecked Sendable, NIOHTTPClientProtocolUpgrader, Cha
         case .head(let head): status = head.status.code
         case .body(let part): body += part.readableBytesView.prefix(4_096 - body.count)
         case .end:
-            let detail = HTTPAnswerDecoder.refusal(json: body)?.detail ?? "it answers \(status)"
+            let detail = ProblemCodec.refusal(json: body)?.detail ?? "it answers \(status)"
             let hint =
                 switch status {
                 case 300..<400: "; give its https URL"

@@ -1,3 +1,4 @@
+import Bytes
 import ChatModel
 import Session
 
@@ -25,7 +26,7 @@ struct UpwardQueue {
     mutating func ask(
         _ body: UpwardFrame.Body, for socket: UInt64, of user: UserID?, reply: @escaping Reply
     ) -> Bool {
-        let bytes = UpwardFrame(number: lastNumber + 1, socket: socket, body).encoded()
+        let bytes = UpwardFrame(number: lastNumber + 1, socket: socket, body).packed
         let cost = bytes.count + LinkLimits.questionOverhead
         let share = user == nil ? LinkLimits.askedBytesMax / 4 : LinkLimits.userAskedBytesMax
         guard askedBytes + cost <= LinkLimits.askedBytesMax,
@@ -45,7 +46,7 @@ struct UpwardQueue {
         case .attach, .detach: break
         default: if unsentBytes > LinkLimits.hintBytesMax { return }
         }
-        append(UpwardFrame(number: lastNumber + 1, socket: socket, body).encoded())
+        append(UpwardFrame(number: lastNumber + 1, socket: socket, body).packed)
     }
 
     mutating func takeReply(to number: UInt64) -> Reply? {

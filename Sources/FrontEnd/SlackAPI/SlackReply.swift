@@ -1,16 +1,11 @@
 import ChatModel
 import ChatText
+import WireProtocol
 
 /// The answer to a program's HTTP request.
-package struct SlackReply: Sendable {
-    /// The HTTP status.
-    package let status: Int
-    /// The media type of ``body``.
-    package let type: String
-    /// A word in plain text, or a JSON object.
-    package let body: [UInt8]
-    /// Further header fields, by their names in lower case.
-    package private(set) var fields: [String: String] = [:]
+struct SlackReply: Sendable {
+    /// Its body is a word in plain text, or a JSON object.
+    private(set) var answer: HTTPAnswer
     /// `ok`, or the error; for metrics.
     let outcome: String
 
@@ -30,7 +25,7 @@ package struct SlackReply: Sendable {
     static func ok(for message: JSON) -> SlackReply {
         var reply: SlackReply = .ok
         if Controls.areIn(blocks: message["blocks"], attachments: message["attachments"]) {
-            reply.fields["magpie-warning"] = Controls.warning
+            reply.answer.headers["magpie-warning"] = Controls.warning
         }
         return reply
     }
@@ -45,7 +40,7 @@ package struct SlackReply: Sendable {
             body = body.with(["warning": Controls.warning, "response_metadata": notes])
         }
         self.init(200, "application/json", body.json, "ok")
-        fields["x-oauth-scopes"] = Methods.scopes
+        answer.headers["x-oauth-scopes"] = Methods.scopes
     }
 
     /// A method's error.
@@ -59,9 +54,9 @@ package struct SlackReply: Sendable {
         _ status: Int, _ type: String, _ body: [UInt8], _ outcome: String,
         _ retryAfterMs: Milliseconds? = nil
     ) {
-        (self.status, self.type, self.body) = (status, type + "; charset=utf-8", body)
+        answer = HTTPAnswer(status: status, type: type + "; charset=utf-8", body: body)
         self.outcome = outcome
-        fields["retry-after"] = retryAfterMs.map { String(($0 + 999) / 1_000) }
+        answer.headers["retry-after"] = retryAfterMs.map { String(($0 + 999) / 1_000) }
     }
 
     /// A refusal in plain text, at a URL that is its own proof.
@@ -118,12 +113,5 @@ struct SlackError: Error {
         } catch let error as ServiceError {
             throw words[error.code].map { SlackError($0, error.detail) } ?? SlackError(error)
         }
-    }
-}
-
-/// A call that answers through a closure, awaited.
-func answer<Value: Sendable>(_ call: (@escaping Answer<Value>) -> Void) async throws -> Value {
-    try await withCheckedThrowingContinuation { continuation in
-        call { continuation.resume(with: $0.mapError { $0 as any Error }) }
     }
 }

@@ -1,37 +1,29 @@
 import ChatModel
-package import ChatText
+import ChatText
 package import NIOCore
 package import Platform
+package import Routing
 import Secrets
 package import Session
 import Synchronization
+import WireProtocol
 
-/// Slack's side of a node: incoming webhooks, the Web API and Socket Mode. The gateway reads the
-/// requests and writes the answers; what they mean is decided here.
+/// Slack's side of a node: incoming webhooks, the Web API and Socket Mode.
 package final class SlackService: Sendable {
-    /// Reads the body of a request, within ``bodyBytesMax``.
-    package typealias Body = () async throws -> [UInt8]
-
-    /// The most bytes of a request's body other than a file.
-    package static let bodyBytesMax = 1 << 20
-    /// Where a bot opens its WebSocket.
-    package static let socketPath = "/api/socket"
-    /// What a command's `response_url` begins with.
-    package static let responsePath = "/api/responses/"
-    /// What an `upload_url` begins with.
-    package static let uploadPath = "/api/uploads/"
-
-    /// What the node offers for programs.
-    package let programs: ProgramPorts
+    let programs: ProgramPorts
     let node: NodePorts
+    /// The calls that bots share with people.
+    let routes: Routes
     let composer: Composer
     let random: any RandomSource
     private let counts = Mutex((webhooks: [String: Int](), methods: [String: Int]()))
 
     package init(
-        _ node: NodePorts, _ programs: ProgramPorts, clock: any Clock, random: any RandomSource
+        _ node: NodePorts, _ routes: Routes, _ programs: ProgramPorts, clock: any Clock,
+        random: any RandomSource
     ) {
         self.node = node
+        self.routes = routes
         self.programs = programs
         self.random = random
         composer = Composer(sockets: node.sockets, bots: programs.bots, clock: clock)
@@ -42,13 +34,12 @@ package final class SlackService: Sendable {
         counts.withLock { $0 }
     }
 
-    /// Answers a request to a webhook's URL. `field` gives the value of a header field.
-    package func postWebhook(_ secret: String, field: (String) -> String?, body: Body) async throws
-        -> SlackReply
-    {
+    /// Answers a request to a webhook's URL.
+    func postWebhook(_ request: any RoutedRequest) async throws -> SlackReply {
+        let (secret, field) = (request.pathParameter("secret") ?? "", request.header)
         let reply = try await inPlainText(unknown: "no_service") {
             let webhook = try await answer { programs.webhooks.admit(secret, answer: $0) }
-            let bytes = try await body()
+            let bytes = try await request.slackBody()
             let read = composer.converting(for: webhook.identity) {
                 WebhookBody(
                     Self.payload(of: bytes, type: field("content-type")),
@@ -73,10 +64,9 @@ package final class SlackService: Sendable {
         return reply
     }
 
-    /// Answers a method of the Web API. `arguments` reads the objects that hold its arguments.
-    package func call(
-        _ method: String, token: String?, baseURL: String, arguments: () async throws -> [JSON]
-    ) async throws -> SlackReply {
+    /// Answers a method of the Web API.
+    func callMethod(_ request: any RoutedRequest) async throws -> SlackReply {
+        let (method, token) = (request.pathParameter("method") ?? "", request.token)
         let reply: SlackReply
         do {
             guard let perform = Methods.all[method] else {
@@ -86,11 +76,11 @@ package final class SlackService: Sendable {
             }
             // With a token in the head, a stranger's body is never read.
             let known = token == nil ? nil : try await bot(of: token)
-            let given = Arguments(try await arguments())
+            let given = try await request.slackArguments()
             let caller = if let known { known } else { try await bot(of: given["token"]) }
             let methods = Methods(
                 service: self, bot: caller, arguments: given,
-                objects: SlackObjects(links: node.sockets.links, baseURL: baseURL))
+                objects: SlackObjects(links: node.sockets.links, baseURL: request.baseURL))
             let result = try await perform(methods)
             reply = SlackReply(
                 result, lacksControls: composer.converting(for: caller) { given.hasControls })
@@ -104,12 +94,13 @@ package final class SlackService: Sendable {
     }
 
     /// Answers a request to a command's `response_url`.
-    package func respond(_ permit: String, body: Body) async throws -> SlackReply {
-        try await inPlainText(unknown: "expired_url") {
+    func respond(_ request: any RoutedRequest) async throws -> SlackReply {
+        let permit = try SlackCalls.respond.request.decode(request, [])
+        return try await inPlainText(unknown: "expired_url") {
             let (bot, command) = try await answer {
                 programs.bots.redeemCommand(permit, answer: $0)
             }
-            let bytes = try await body()
+            let bytes = try await request.slackBody()
             let read = composer.converting(for: bot) { JSON(answer: bytes) }
             guard read.isObject else { return SlackReply(400, "invalid_payload") }
             return try await composer.reply(read, isAcknowledgement: false, to: command, by: bot)
@@ -118,12 +109,10 @@ package final class SlackService: Sendable {
     }
 
     /// Answers a request to an `upload_url`. It may be repeated after a break.
-    package func upload(
-        _ permit: String, type: String?, body: some AsyncSequence<ByteBuffer, any Error>
-    )
-        async throws -> SlackReply
-    {
-        try await inPlainText(unknown: "expired_url") {
+    func upload(_ request: any RoutedRequest) async throws -> SlackReply {
+        let permit = try SlackCalls.upload.request.decode(request, [])
+        let type = request.header("Content-Type")
+        return try await inPlainText(unknown: "expired_url") {
             let (bot, blob) = try await answer { programs.bots.redeemUpload(permit, answer: $0) }
             let port = try await answer { node.uploads.resumeUpload(blob, by: bot, answer: $0) }
             var file = FileInBody(
@@ -138,7 +127,7 @@ package final class SlackService: Sendable {
                 }
             }
             do {
-                for try await buffer in body { try await keep(file.add(buffer.readableBytesView)) }
+                try await request.stream { try await keep(file.add($0)) }
                 try await keep(file.finish())
             } catch is FileInBody.WrongSize {
                 return SlackReply(400, "wrong_length")
@@ -161,7 +150,7 @@ package final class SlackService: Sendable {
     private func bot(of token: String?) async throws -> Identity {
         guard let token else { throw SlackError("not_authed", "the bot's token is missing") }
         let identity = try await answer {
-            node.signIns.authenticate(.token(token), reading: .all, answer: $0)
+            node.authenticator.authenticate(.token(token), reading: .all, answer: $0)
         }
         guard identity.isProgram else {
             throw SlackError("invalid_auth", "this is a person's token, and /api is for bots")

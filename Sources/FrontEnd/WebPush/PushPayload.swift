@@ -64,7 +64,7 @@ struct PushPayload {
             return
         }
         let room = Self.bytesMax - json("", data: user).count
-        let wire = HTTPAnswerEncoder(.json, links: links).entry(entry)
+        let wire = PushCalls.json(of: entry, links: links)
         let whole = json(
             body, bodyBytesMax: room,
             data: user + #","entry":"# + String(decoding: wire, as: UTF8.self))

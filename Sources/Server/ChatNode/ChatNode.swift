@@ -9,6 +9,7 @@ import NodeDirectory
 package import NodeFeatures
 import Platform
 import Replication
+package import Routing
 package import Session
 package import ShardStore
 import Synchronization
@@ -33,9 +34,11 @@ import Synchronization
 package final class ChatNode: Sendable {
     /// What the node was opened with.
     package let configuration: NodeConfiguration
-    /// What sockets and HTTP routes ask.
+    /// The handlers of its HTTP calls.
+    package let routes: Routes
+    /// What the gateway asks besides, as for sockets and files.
     package let ports: NodePorts
-    /// What they ask for webhooks and bots.
+    /// What Slack's API asks.
     package let programs: ProgramPorts
     /// What the node counts.
     package let meters = NodeMeters()
@@ -57,14 +60,19 @@ package final class ChatNode: Sendable {
     package let providerAccounts: ProviderAccounts
     /// Hands out rows and files for backups.
     package let backups: BackupSource
-    /// Tells operators what a retention would erase, and sets it with a delay.
-    package let retention: RetentionCalls
     /// Subscriptions to Web Push, and the pushing.
     package let pushes: Pushes
     /// Delivers events to bots.
     package let botEvents: BotEvents
     /// Copies files between nodes, and gives their space back.
     package let media: MediaKeeper
+
+    // The simulator calls these without HTTP or a socket.
+    package let registrations: Registrations
+    package let signIns: SignIns
+    package let changes: Changes
+    package let conversations: Conversations
+    package let searches: Searches
 
     // Tests look into these.
     let shards: Shards
@@ -98,7 +106,9 @@ package final class ChatNode: Sendable {
         self.hooks = hooks
         storage = try NodeStorage(configuration, seams: seams, hooks: hooks, meters: meters)
         let parts = NodeBuilder(configuration, seams: seams, storage: storage, meters: meters)
-        ports = parts.ports
+        (routes, ports) = (parts.routes, parts.ports)
+        (registrations, signIns) = (parts.registrations, parts.signIns)
+        (changes, conversations, searches) = (parts.changes, parts.conversations, parts.searches)
         reports = parts.reports
         membership = parts.membership
         admissions = parts.admissions
@@ -108,7 +118,6 @@ package final class ChatNode: Sendable {
         settings = parts.settings
         providerAccounts = parts.providerAccounts
         backups = parts.backups
-        retention = RetentionCalls(shards: parts.shards)
         pushes = parts.pushes
         programs = parts.programPorts
         botEvents = parts.botEvents

@@ -6,6 +6,7 @@ import NodeCore
 import NodeDirectory
 import NodeFeatures
 import Platform
+import Routing
 import Session
 import ShardStore
 
@@ -65,37 +66,35 @@ final class NodeBuilder {
     private lazy var passwords = Passwords(
         shards: shards, lanes: lanes.hashers, cost: configuration.passwordCost,
         tries: quotas.signIns, random: random)
-    private lazy var signIns = SignIns(
+    lazy var signIns = SignIns(
         shards: shards, names: names, passwords: passwords, tries: quotas.signIns,
         rules: rules, random: random)
-    private lazy var registrations = Registrations(
+    lazy var registrations = Registrations(
         shards: shards, names: names, passwords: passwords, signIns: signIns, accounts: accounts,
         tries: quotas.signIns, rules: rules, random: random)
     lazy var providerAccounts = ProviderAccounts(
         shards: shards, names: names, signIns: signIns, accounts: accounts, limits: limits,
         random: random)
     private lazy var profiles = Profiles(
-        shards: shards, names: names, passwords: passwords, accounts: accounts,
-        attachments: attachments, quotas: quotas, limits: limits)
+        shards: shards, names: names, passwords: passwords, signIns: signIns, accounts: accounts,
+        attachments: attachments, quotas: quotas, limits: limits,
+        offersEncryption: configuration.offersEncryption)
     private lazy var plans = PlanRunner(shards: shards, work: quotas.work)
-    private lazy var invitations = Invitations(clock: seams.clock, random: random)
-    private lazy var people = People(
-        plans: plans, invitations: invitations, profiles: profiles,
-        secondFactors: SecondFactors(shards: shards, passwords: passwords, random: random),
+    private lazy var invitations = Invitations(
         shards: shards, names: names, quotas: quotas, random: random)
     lazy var reportCopies = ReportCopies(shards: shards)
-    private lazy var operators = OperatorCalls(
-        plans: plans, invitations: invitations, accounts: accounts, passwords: passwords,
-        shards: shards, names: names, quota: quotas.media)
+    private lazy var accountAdmin = AccountAdmin(
+        shards: shards, names: names, accounts: accounts, passwords: passwords,
+        registrations: registrations, signIns: signIns, quota: quotas.media)
 
     // MARK: Conversations
 
-    private lazy var changes = Changes(
+    lazy var changes = Changes(
         shards: shards, quotas: quotas,
         lookUp: ChangeLookUp(
             names: names, attachments: attachments, limits: limits, random: random),
         attachments: attachments, names: names)
-    private lazy var conversations = Conversations(shards: shards)
+    lazy var conversations = Conversations(shards: shards)
     lazy var migrations = Migrations(shards: shards)
     lazy var searches = Searches(
         shards: shards, indexer: storage.indexer, touches: storage.touches, names: names,
@@ -112,20 +111,11 @@ final class NodeBuilder {
         shards: shards, names: names, permits: permits, replies: replies, quotas: quotas,
         scheduler: seams.scheduler)
     lazy var programPorts = ProgramPorts(
-        accounts: ProgramAccounts(
-            shards: shards, names: names, events: botEvents, quotas: quotas, limits: limits,
-            random: random),
+        changes: changes,
         webhooks: Webhooks(shards: shards, quotas: quotas),
         bots: BotCalls(
             shards: shards, names: names, permits: permits, replies: replies),
         events: botEvents)
-
-    // MARK: End-to-end encryption
-
-    private lazy var identities = Identities(
-        shards: shards, rules: rules, isOffered: configuration.offersEncryption)
-    private lazy var keyEpochs = KeyEpochs(
-        shards: shards, quotas: quotas, isOffered: configuration.offersEncryption)
 
     // MARK: Files
 
@@ -139,6 +129,7 @@ final class NodeBuilder {
         blobs: storage.blobs, lanes: lanes, shards: shards, media: media, disk: admission,
         quota: quotas.media, signer: signer, random: random,
         fail: storage.opening.fail)
+    private lazy var downloads = Downloads(shards: shards, media: media, signer: signer)
     lazy var uploads = Uploads(
         shards: shards, signIns: signIns, writer: uploadWriter, seats: quotas.uploads,
         quota: quotas.media,
@@ -221,13 +212,30 @@ final class NodeBuilder {
         sockets: SocketCalls(
             rules: rules, links: signer, signIns: signIns, changes: changes,
             conversations: conversations, searches: searches, live: live, work: quotas.work),
-        registrations: registrations, signIns: signIns, profiles: profiles, people: people,
-        operators: operators, changes: changes, conversations: conversations, searches: searches,
-        presence: live, uploads: uploads,
-        downloads: Downloads(shards: shards, media: media, signer: signer), backups: backups,
-        imports: Imports(
-            shards: shards, names: names, attachments: attachments, plans: plans,
-            invitations: invitations, limits: limits, random: random),
-        exports: Exports(shards: shards, media: media), identities: identities,
-        keyEpochs: keyEpochs)
+        authenticator: signIns, uploads: uploads, downloads: downloads,
+        exports: Exports(shards: shards, media: media))
+
+    /// All that answer HTTP calls.
+    private var features: [any Feature] {
+        [
+            registrations, signIns, profiles, accountAdmin, invitations, conversations, searches,
+            live, backups,
+            SecondFactors(
+                shards: shards, passwords: passwords, admin: accountAdmin, random: random),
+            People(invitations: invitations, names: names, quotas: quotas),
+            Moderation(shards: shards, names: names, quotas: quotas, random: random),
+            OperatorChoices(), Inventory(shards: shards, names: names),
+            RetentionPolicies(shards: shards),
+            ChangeRoutes(changes: changes, conversations: conversations, downloads: downloads),
+            Identities(shards: shards, rules: rules, isOffered: configuration.offersEncryption),
+            KeyEpochs(shards: shards, quotas: quotas, isOffered: configuration.offersEncryption),
+            ProgramAccounts(
+                shards: shards, names: names, events: botEvents, quotas: quotas, limits: limits,
+                random: random),
+            Imports(
+                shards: shards, names: names, attachments: attachments, plans: plans,
+                invitations: invitations, limits: limits, random: random),
+        ]
+    }
+    lazy var routes: Routes = FeatureRoutes(features, plans: plans).table
 }

@@ -58,7 +58,9 @@ package struct MapChanges: Sendable {
             let map = try preview(change)
             try check(map)
             let key = isParting ? [secrets.parting] : []
-            shards.propose(inTurn: key + [.cluster(.setMap(map))], orRefuse: answer) { answer(.success(map)) }
+            shards.propose(inTurn: key + [.cluster(.setMap(map))], orRefuse: answer) {
+                answer(.success(map))
+            }
         } catch {
             shards.refuse(answer, error as? ServiceError ?? ServiceError(.internal, "\(error)"))
         }

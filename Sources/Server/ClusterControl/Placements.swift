@@ -153,7 +153,7 @@ package final class Placements: Sendable {
         }
         switch step.order {
         case nil: break
-        case .cluster(.split(let shard, let slot)):
+        case .split(let shard, let slot):
             splits.split(shard, at: UInt64(slot.rawValue), answer: told)
         case .partAccounts(let shard): splits.splitByKind(shard, answer: told)
         case .storeSets(let sets):

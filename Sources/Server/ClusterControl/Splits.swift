@@ -93,7 +93,8 @@ package final class Splits: Sendable {
             }
             return try plan(queries.shards)
         } then: { [self] split in
-            shards.propose(.cluster(.split(.reserve, split)), orRefuse: answer) { _ in answer(.success(split))
+            shards.propose(.cluster(.split(.reserve, split)), orRefuse: answer) { _ in
+                answer(.success(split))
             }
         }
     }

@@ -4,6 +4,7 @@ import NodeCore
 import NodeFeatures
 import Outbound
 import Platform
+import Routing
 import SlackAPI
 import Synchronization
 
@@ -26,13 +27,14 @@ final class BotWiring: Sendable {
     /// Bots are sent to this URL unless the settings name one.
     func noteServing(at url: String) { ownURL.withLock { $0 = url } }
 
-    func start(_ node: ChatNode, _ seams: NodeSeams, logger: Logger) {
+    func start(_ node: ChatNode, _ seams: NodeSeams, routes: inout Routes, logger: Logger) {
         let service = SlackService(
-            node.ports, node.programs, clock: seams.clock, random: seams.random)
+            node.ports, node.routes, node.programs, clock: seams.clock, random: seams.random)
         let poster = EventPoster(
             service, allowedHosts: hosts,
             baseURL: { [self] in outsideURL ?? ownURL.withLock { $0 } }, logger: logger)
         node.botEvents.start(through: poster)
         started.withLock { $0 = service }
+        service.addRoutes(to: &routes)
     }
 }

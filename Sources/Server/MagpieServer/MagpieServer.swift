@@ -9,7 +9,9 @@ import NIOPosix
 import NodeCore
 import PeerLink
 import Platform
+import Routing
 import Session
+import SlackAPI
 import Synchronization
 
 /// The composition root: opens the node on the real disk, puts the front end before it, and takes
@@ -67,7 +69,7 @@ package struct MagpieServer: Sendable {
         let certificate = try TLSCertificates(configuration, opener.seams, logger)
         let provider = try ProviderService(configuration, opener.seams, group, logger)
         let (push, bots) = (try PushWiring(configuration), BotWiring(configuration))
-        let front = try gatewayConfiguration(opener, certificate, provider, push, bots)
+        let front = try gatewayConfiguration(opener, certificate, provider, bots)
         let gateway = Gateway(front, group: group, logger: logger, opening: { opener.progress })
         let announcement = Announcement { url in
             bots.noteServing(at: url)
@@ -104,7 +106,7 @@ package struct MagpieServer: Sendable {
             inForce.attach(node.settings)
             let parts: Parts = (opener, group, gateway, certificate, provider, push, bots)
             let stop = start(node, parts, ready: ready)
-            let first = FirstAccount(ports: node.ports, settings: configuration, logger: logger)
+            let first = FirstAccount(routes: node.routes, settings: configuration, logger: logger)
             announcement.isOpen { first.announce(at: $0, showing: onFirstLink) }
             let end = await iterator.next()
             await stop()
@@ -135,12 +137,16 @@ package struct MagpieServer: Sendable {
         let host = host(of: node, parts)
         node.settings.rules.follow { gateway.rateFactor.set($0.rateFactor) }
         OperatorToken(secrets: node.secrets).keep(in: configuration.data, logger)
+        var routes = host.routes
         let checking = parts.provider.start(
-            for: node.providerAccounts, secrets: node.secrets, nodes: node.settings)
+            for: node.providerAccounts, secrets: node.secrets, nodes: node.settings, routes: &routes
+        )
         parts.push.start(
-            node.pushes, links: node.ports.sockets.links, clock: seams.clock, logger: logger)
-        parts.bots.start(node, seams, logger: logger)
-        gateway.open(node.ports, host) { [reports = node.reports] in reports.clusterMap.urls }
+            node.pushes, links: node.ports.sockets.links, clock: seams.clock, routes: &routes,
+            logger: logger)
+        parts.bots.start(node, seams, routes: &routes, logger: logger)
+        gateway.open(node.ports, routes, host) { [reports = node.reports] in reports.clusterMap.urls
+        }
         let follower = KeyFollower(
             node: node, certificate: parts.certificate, nodeKeys: parts.opener.peers?.keys,
             group: group, logger: logger)
@@ -220,7 +226,7 @@ package struct MagpieServer: Sendable {
 
     private func gatewayConfiguration(
         _ opener: NodeOpener, _ certificate: TLSCertificates?, _ provider: ProviderService,
-        _ push: PushWiring, _ bots: BotWiring
+        _ bots: BotWiring
     ) throws(ConfigurationError) -> GatewayConfiguration {
         var gateway = try listener.gatewayConfiguration(certificate)
         gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
@@ -228,9 +234,8 @@ package struct MagpieServer: Sendable {
         gateway.staticFiles = WebFiles.files
         gateway.clusterFiles = { WebFiles.files(naming: $0) }
         gateway.jitsiURL = configuration.jitsiURL
-        gateway.provider = { provider.flow }
-        gateway.push = { push.port }
-        gateway.slack = { bots.service }
+        gateway.providerName = provider.name
+        gateway.botSocket = { bots.service?.makeSocket(ticket: $0, on: $1) }
         return gateway
     }
 }

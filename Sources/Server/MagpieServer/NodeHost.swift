@@ -4,6 +4,7 @@ import ClusterControl
 import Gateway
 import NodeCore
 import Platform
+import Routing
 import Session
 import ShardStore
 import Synchronization
@@ -11,8 +12,10 @@ import Synchronization
 /// What the front end needs from the program: time, randomness, how the node is, and the operator's
 /// word.
 final class NodeHost: GatewayHost {
+    /// The node's routes, and those about the cluster.
+    let routes: Routes
     private let source: StatusSource
-    private let admin: AdminCalls
+    private let admin: ClusterAdmin
     private let token: OperatorToken
     private let random: any RandomSource
 
@@ -31,17 +34,20 @@ final class NodeHost: GatewayHost {
             providerWarning: providerWarning, directory: node.configuration.directory,
             outsideURL: configuration.outsideURL, clock: seams.clock,
             startedMs: seams.clock.wallMilliseconds())
-        admin = AdminCalls(
-            operators: node.ports.operators, programs: node.programs.accounts,
-            registrations: node.ports.registrations,
-            signIns: node.ports.signIns, membership: node.membership, placements: node.placements,
-            splits: node.splits, doorkeeper: doorkeeper,
+        admin = ClusterAdmin(
+            nodeRoutes: node.routes, registrations: node.registrations, membership: node.membership,
+            placements: node.placements,
+            splits: node.splits,
             keys: KeyChanger(
                 configuration: configuration, secrets: node.secrets, admissions: node.admissions,
                 reports: node.reports),
-            retention: node.retention, store: node.store, media: node.media, status: source)
+            store: node.store, media: node.media, status: source)
         token = OperatorToken(secrets: node.secrets)
         random = seams.random
+        var routes = node.routes
+        admin.addRoutes(to: &routes)
+        doorkeeper?.addRoutes(to: &routes)
+        self.routes = routes
     }
 
     var outsideURL: String? { source.outsideURL }
@@ -88,8 +94,4 @@ final class NodeHost: GatewayHost {
     }
 
     func isOperator(token: String) -> Bool { self.token.matches(token) }
-
-    func administer(_ request: AdminRequest, by asker: Identity?) async throws -> AdminAnswer {
-        try await admin.administer(request, by: asker)
-    }
 }

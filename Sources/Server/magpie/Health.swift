@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import MagpieServer
+import WireProtocol
 
 /// `magpie health`: asks `/readyz` where there is no other HTTP client, as in a container.
 struct Health: AsyncParsableCommand {
@@ -19,7 +20,8 @@ struct Health: AsyncParsableCommand {
     @OptionGroup var access: OperatorAccess.Options
 
     func run() async throws {
-        let answer = String(decoding: try await access.find().ask("/readyz"), as: UTF8.self)
+        let answer = String(
+            decoding: try await access.find().body(of: HealthCalls.ready()), as: UTF8.self)
         // A web server that answers every path is not a node that is ready.
         guard answer.hasPrefix("ready") else {
             throw CommandFailure("the answer to /readyz is not Magpie's; check --url")

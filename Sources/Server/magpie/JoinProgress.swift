@@ -1,8 +1,8 @@
 import ChatMedia
 import ClusterControl
 import Foundation
-import Gateway
 import MagpieServer
+import WireProtocol
 
 /// Tells how far a node that has joined is, until it has the cluster's data and its vote.
 struct JoinProgress: Sendable {
@@ -42,7 +42,7 @@ struct JoinProgress: Sendable {
     }
 
     private func stage(asking access: OperatorAccess) async throws -> Stage? {
-        let status = try ServerStatus(body: await access.ask("/status"))
+        let status = try await access.status()
         let (shards, media) = (status.shards, status.media)
         guard let own = status.nodes.first(where: { $0.node == status.clusterNode }),
             !shards.isEmpty
@@ -61,7 +61,7 @@ struct JoinProgress: Sendable {
                 "copies files: \(counted(media.files, "file")) here, \(media.missingFiles) to go "
                     + "(\(sized(media.missingBytes)))")
         }
-        let plan = try ClusterPlan(body: await access.ask(.plan(without: nil)))
+        let plan = try await access.ask(ClusterCalls.plan(nil))
         let away = status.nodes.first { !$0.connected && plan.voters.contains($0.node) }
         return vote(of: own, shards, plan, away: away?.node)
     }

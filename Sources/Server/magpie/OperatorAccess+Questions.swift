@@ -1,38 +1,53 @@
 import ChatModel
 import Foundation
-import Gateway
+import MagpieServer
+import WireProtocol
 
 /// Questions that take more than one plain call.
 extension OperatorAccess {
-    /// Hands `take` the JSON of each item under `key`, in all pages of a list. Pages are split
-    /// without the schema, so that `--json` also passes on fields of later versions.
-    func forEach(
-        _ key: String, of request: (Listing) -> AdminRequest, query: String = "",
-        take: (Data) throws -> Void
+    /// Hands `take` each page of a list, with its JSON.
+    func forEachPage<Page: ListPage>(
+        of request: (Listing) -> ClientCall<Page>, query: String = "",
+        take: (Page, Data) throws -> Void
     ) async throws {
-        var (cursor, isPartial) = ("", false)
+        var (listing, isPartial) = (Listing(query: query, limit: Admin.Target.pageMax), false)
         repeat {
-            let listing = Listing(query: query, cursor: cursor, limit: Admin.Target.pageMax)
-            let body = try await ask(request(listing))
-            guard let page = try? JSONSerialization.jsonObject(with: body) as? [String: Any]
-            else { throw CommandFailure.foreignAnswer }
-            for item in page[key] as? [[String: Any]] ?? [] {
-                try take(
-                    JSONSerialization.data(
-                        withJSONObject: item, options: [.sortedKeys, .withoutEscapingSlashes]))
-            }
-            cursor = page["cursor"] as? String ?? ""
-            if page["partial"] as? Bool == true { isPartial = true }
-        } while !cursor.isEmpty
+            let call = request(listing)
+            let body = try await body(of: call)
+            let page = try call.output(of: body)
+            try take(page, body)
+            listing.cursor = page.cursor
+            if page.isPartial { isPartial = true }
+        } while listing.cursor != nil
         if isPartial {
             throw CommandFailure(
                 "the list is incomplete, because a shard is down: see 'magpie admin status'")
         }
     }
 
+    /// The items in all pages of a list.
+    func all<Page: ListPage>(_ list: Endpoint<Listing, Page>) async throws -> [Page.Item] {
+        var items: [Page.Item] = []
+        try await forEachPage(of: { list($0) }, take: { page, _ in items += page.items })
+        return items
+    }
+
     /// The answer to a question that only the operator's token may ask; nil for an account's.
-    func askIfAllowed(_ request: AdminRequest) async throws -> Data? {
-        let answer = try await answer(request)
-        return answer.status == 401 ? nil : try accepted(answer)
+    func askIfAllowed<Output>(_ call: ClientCall<Output>) async throws -> Output? {
+        let answer = try await answer(call)
+        return answer.status == 401 ? nil : try call.output(of: accepted(answer))
+    }
+
+    func status() async throws -> ServerStatus {
+        try ServerStatus(body: await body(of: HealthCalls.status()))
+    }
+}
+
+extension ServerStatus {
+    init(body: Data) throws {
+        guard let status = try? JSONDecoder().decode(Self.self, from: body) else {
+            throw CommandFailure.foreignAnswer
+        }
+        self = status
     }
 }

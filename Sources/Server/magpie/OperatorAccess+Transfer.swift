@@ -1,7 +1,6 @@
 import AsyncHTTPClient
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
 import NIOCore
 import Platform
@@ -29,21 +28,23 @@ extension OperatorAccess {
         }
     }
 
-    /// Posts bytes and returns those of the answer. Blocks.
-    func exchange(_ path: String, _ bytes: [UInt8]) throws -> [UInt8] {
-        Array(try post(path, .bytes(ByteBuffer(bytes: bytes)), type: nil))
+    /// Makes a call whose body and answer are bytes. Blocks.
+    func exchange<Output>(_ call: ClientCall<Output>) throws -> Output {
+        let body = ByteBuffer(bytes: call.body?(.binary) ?? [])
+        return try call.decode(Array(post(call.target, .bytes(body), type: nil)), .binary)
     }
 
     /// Posts a file. Blocks.
     func upload(
-        _ path: String, type: String, size: UInt64, next: @escaping () throws -> [UInt8]?
+        _ call: ClientCall<BlobView>, type: String, size: UInt64,
+        next: @escaping () throws -> [UInt8]?
     ) throws -> BlobID {
         let source = Source(next)
         let pieces = AsyncThrowingStream(unfolding: source.read)
         do {
             let body = try post(
-                path, .stream(pieces, length: .known(Int64(clamping: size))), type: type)
-            guard let blob = HTTPAnswerDecoder.uploadedBlob(json: Array(body)) else {
+                call.target, .stream(pieces, length: .known(Int64(clamping: size))), type: type)
+            guard let blob = try? call.output(of: body).blob else {
                 throw CommandFailure("the answer is not that of a Magpie server")
             }
             return blob
@@ -62,20 +63,21 @@ extension OperatorAccess {
             }
         }
         if (200..<300).contains(status) { return answer }
-        let code = HTTPAnswerDecoder.refusal(json: Array(answer))?.code
+        let code = ProblemCodec.refusal(json: Array(answer))?.code
         // A proxy in front of a node that restarts has no such answer.
         throw ServiceError(
             code ?? (status > 500 ? .unavailable : .internal), Self.reason(status, answer))
     }
 
     /// Hands the body of a good answer to `take` as it comes.
-    func download(_ path: String, take: @escaping (Data) throws -> Void) async throws {
-        let (status, body) = try await call(path, method: "GET", body: nil, seconds: 60, take: take)
+    func download(_ request: ClientCall<Void>, take: @escaping (Data) throws -> Void) async throws {
+        let (status, body) = try await call(
+            request.target, method: request.method, body: nil, seconds: 60, take: take)
         guard status == 200 else { throw CommandFailure(Self.reason(status, body)) }
     }
 
     /// Where people reach the server, as far as it knows.
     func outsideURL() async throws -> String {
-        try ServerSummary(body: await ask(.server)).url ?? url
+        try await ask(ClusterCalls.server()).url ?? url
     }
 }

@@ -2,7 +2,6 @@ import ArgumentParser
 import AsyncHTTPClient
 import Encodings
 import Foundation
-import Gateway
 import MagpieServer
 import NIOCore
 import Platform
@@ -149,7 +148,9 @@ struct OperatorAccess: Sendable {
                 let base = "\(scheme)://\(host):\(socket.port)"
                 // A server that speaks TLS answers this there alone. Older ones have no such page,
                 // and one that waits for its cluster says so to everything.
-                guard let url = URL(string: base + "/v1/registration") else { continue }
+                guard let url = URL(string: base + SignInCalls.getRegistration().target) else {
+                    continue
+                }
                 let answer = try? await Fetch.ask(url, trust: .anybody, seconds: 3)
                 if let answer, [200, 404, 503].contains(answer.status) { return base }
             }
@@ -157,14 +158,19 @@ struct OperatorAccess: Sendable {
         return nil
     }
 
-    /// The body of the answer to a request; throws one line if the server refuses or is away.
-    func ask(_ request: AdminRequest, seconds: Int64 = Fetch.usualSeconds) async throws -> Data {
-        try accepted(await answer(request, seconds: seconds))
+    /// The answer to a call; throws one line if the server refuses or is away.
+    @discardableResult
+    func ask<Output>(_ call: ClientCall<Output>, seconds: Int64 = Fetch.usualSeconds) async throws
+        -> Output
+    {
+        try call.output(of: await body(of: call, seconds: seconds))
     }
 
-    /// The same for a `GET` of another path.
-    func ask(_ path: String) async throws -> Data {
-        try accepted(await call(path, method: "GET", bytes: nil, seconds: Fetch.usualSeconds))
+    /// The same as the server has written it.
+    func body<Output>(of call: ClientCall<Output>, seconds: Int64 = Fetch.usualSeconds) async throws
+        -> Data
+    {
+        try accepted(await answer(call, seconds: seconds))
     }
 
     /// The token changes when a node is removed, perhaps between reading its file and asking.
@@ -199,7 +205,7 @@ struct OperatorAccess: Sendable {
     /// Why the server refuses, in its own words if it has some.
     static func reason(_ status: Int, _ body: Data) -> String {
         if (300..<400).contains(status) { return "the server sends on to https: give that URL" }
-        let refusal = HTTPAnswerDecoder.refusal(json: Array(body))
+        let refusal = ProblemCodec.refusal(json: Array(body))
         // The advice in this refusal is meant for chat clients.
         let detail = refusal?.detail.replacing(
             "send again with the same cid", with: "see 'magpie admin status' before you try again")
@@ -207,10 +213,10 @@ struct OperatorAccess: Sendable {
     }
 
     /// Whatever the server answers; throws one line when nobody does.
-    func answer(
-        _ request: AdminRequest, seconds: Int64 = Fetch.usualSeconds
+    func answer<Output>(
+        _ request: ClientCall<Output>, seconds: Int64 = Fetch.usualSeconds
     ) async throws -> (status: Int, body: Data) {
-        let (method, path, body) = request.call
+        let (method, path, body) = (request.method, request.target, request.body?(.json))
         if let envelope = CallEnvelope(around: method, path, body: body ?? []) {
             let answer = try await call(
                 envelope.path, method: "POST", bytes: envelope.body, seconds: seconds)

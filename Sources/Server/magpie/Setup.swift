@@ -1,7 +1,6 @@
 import ArgumentParser
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
 import WireProtocol
 
@@ -290,9 +289,8 @@ private struct Launch {
         guard let server = service.server, let access = await OperatorAccess(to: server) else {
             throw CommandFailure("the server has ended; see \(service.logCommand)")
         }
-        var terms = Invitation.Terms()
-        terms.isFirstAccount = true
-        let (status, body) = try await access.answer(.people(.invite(terms)))
+        let invite = InvitationCalls.inviteFirstAccount()
+        let (status, body) = try await access.answer(invite)
         if mode == .behindProxy {
             print(
                 """
@@ -318,7 +316,7 @@ private struct Launch {
             """
             Your server is ready. Make your account with this link, which works once, within a week:
 
-            \(try InvitationAnswer(body: body).url)
+            \(try invite.output(of: body).url)
 
             That account is an operator: invite others on the Server page of the web client.
             Settings are in \(InstalledService.settings), the log: \(service.logCommand)

@@ -45,7 +45,8 @@ import Testing
         let revoke = Command.user(.revokeDevice(user: user, device: Make.device(2)))
         #expect(try world.run(revoke) == .done && world.events.count == 1)
         #expect(try world.run(revoke).code == .notFound)
-        let stranger = Command.user(.openDevice(user: Make.user(2), device: Make.device(1), name: ""))
+        let stranger = Command.user(
+            .openDevice(user: Make.user(2), device: Make.device(1), name: ""))
         #expect(try world.run(stranger).code == .notFound)
     }
 
@@ -87,7 +88,8 @@ import Testing
         #expect(try world.ask.user(user)?.avatar == "")
         #expect(try world.ask.user(user)?.displayName == "")
         let long = ProfileChange(displayName: String(repeating: "x", count: 1_025))
-        #expect(try world.run(.user(.updateProfile(user: user, change: long))).code == .invalidArgument)
+        #expect(
+            try world.run(.user(.updateProfile(user: user, change: long))).code == .invalidArgument)
     }
 
     @Test("Last seen never goes back nor into the future, and may be hidden")
@@ -99,7 +101,8 @@ import Testing
             try world.run(.user(.setLastSeen(user: user, atMs: at)))
             #expect(try world.ask.lastSeen(user, asker: Make.user(2)) == seen)
         }
-        try world.run(.user(.updateProfile(user: user, change: ProfileChange(isLastSeenVisible: false))))
+        try world.run(
+            .user(.updateProfile(user: user, change: ProfileChange(isLastSeenVisible: false))))
         #expect(try world.ask.lastSeen(user, asker: Make.user(2)) == nil)
         #expect(try world.ask.lastSeen(user, asker: user) == 1_000_000)
     }
@@ -122,7 +125,9 @@ import Testing
         try world.send(
             "see", by: users[0], to: group, media: [MediaReference(blob: record.blob, name: "a")])
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
+        )
         try world.workOff()
         #expect(try world.ask.mayAttach(users[0], record.blob))
         #expect(try world.ask.mayAttach(users[1], record.blob))

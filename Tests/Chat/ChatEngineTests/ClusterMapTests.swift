@@ -25,7 +25,9 @@ import Testing
         }
         #expect(try world.ask.clusterMap() == second)
         // Two operators at once: both made epoch 3 from epoch 2.
-        let results = try world.run([.cluster(.setMap(map(3, [1, 2]))), .cluster(.setMap(map(3, [1, 3])))])
+        let results = try world.run([
+            .cluster(.setMap(map(3, [1, 2]))), .cluster(.setMap(map(3, [1, 3]))),
+        ])
         #expect(results[0] == .done && results[1].code == .conflict)
         #expect(try world.ask.clusterMap() == map(3, [1, 2]))
     }

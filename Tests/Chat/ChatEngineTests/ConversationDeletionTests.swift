@@ -41,7 +41,8 @@ import Testing
         try world.run(.people(.setOwn(group, bob, draft)))
         for _ in 0..<300 { try world.send("canary", by: bob, to: group) }
         try world.submit(.edit(10, MessageContent(text: "canary too")), by: bob, in: group)
-        try world.run(.conversation(.changeMembers(conversation: group, by: cleo, users: [cleo], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: cleo, users: [cleo], role: nil)))
         try world.workOff()
         let position = try world.ask.feedPosition()
         #expect(try world.run(.people(.delete(group, by: ann))) == .done)
@@ -68,7 +69,8 @@ import Testing
     }
 
     @Test mutating func onlyAnOwnerMayAndNotAgainstAnExemption() throws {
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: [bob], role: .admin)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ann, users: [bob], role: .admin)))
         #expect(try world.run(.people(.delete(group, by: bob))).code == .permissionDenied)
         #expect(try world.run(.people(.delete(group, by: Make.user(9)))).code == .notFound)
         #expect(try world.run(.people(.purge(group, upTo: 0))).code == .conflict)
@@ -80,12 +82,16 @@ import Testing
         let many = Array(Make.users(1_200).dropFirst(3))
         for part in [many.prefix(600), many.dropFirst(600)] {
             try world.run(
-                .conversation(.changeMembers(conversation: group, by: ann, users: Array(part), role: .member)))
+                .conversation(
+                    .changeMembers(conversation: group, by: ann, users: Array(part), role: .member))
+            )
         }
         let last = try #require(many.max())
         let seq = try world.send("canary", by: last, to: group).seq
         let webhook = UserID(high: .max, low: 1)
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: [last], role: .admin)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ann, users: [last], role: .admin))
+        )
         #expect(try world.run(.program(.addWebhook(group, webhook, by: last))) == .done)
         try world.workOff()
         try world.run(.people(.delete(group, by: ann)))

@@ -35,7 +35,8 @@ struct DroppedEntriesTests {
             }
             if number == 300 {
                 try world.run(
-                    .conversation(.changeMembers(conversation: group, by: ann, users: [cat], role: .member)))
+                    .conversation(
+                        .changeMembers(conversation: group, by: ann, users: [cat], role: .member)))
             }
         }
         try world.run(.retention(group, .choose(by: ann, Retention(text: Lifetime(ms: 60_000)))))

@@ -60,11 +60,14 @@ import Testing
         var world = World()
         let group = try world.group(Array(users[..<2]))
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
         try world.workOff()
         let away = try world.ask.feedPosition()
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member))
+        )
         #expect(try changed(world, for: users[1], since: away).map(\.hasLeft) == [false])
     }
 
@@ -78,7 +81,8 @@ import Testing
         try world.run(.feed(.touchFeed(user: users[1], touch: touch)))
         let early = try world.ask.feedPosition()
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
         #expect(try changed(world, for: users[1], since: early).map(\.hasLeft) == [true])
     }
 
@@ -151,7 +155,9 @@ import Testing
         let group = try world.group(Array(users[..<2]))
         let early = try #require(try world.ask.feedWork(of: group))
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
+        )
         try world.run(.feed(.clearWork(conversation: group, work: .feeds, change: early.change)))
         let late = try #require(try world.ask.feedWork(of: group))
         #expect(late.touches.map(\.user) == [users[2]])
@@ -166,7 +172,8 @@ import Testing
         try world.workOff()
         let before = try world.ask.feedPosition()
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[2]], role: nil)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[2]], role: nil)))
         try world.send("x", by: users[0], to: group)
         try world.workOff()
         let after = try world.ask.feedPosition()

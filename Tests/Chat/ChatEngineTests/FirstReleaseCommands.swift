@@ -24,25 +24,29 @@ struct FirstReleaseCommands {
         let content = MessageContent(text: name, replyTo: number(4) == 0 ? seq : nil, media: media)
         switch number(18) {
         case 0:
-            return .user(.createAccount(
-                NewAccount(
-                    user: user, name: "ann", displayName: name, credential: [1], device: device,
-                    deviceName: "phone")))
+            return .user(
+                .createAccount(
+                    NewAccount(
+                        user: user, name: "ann", displayName: name, credential: [1], device: device,
+                        deviceName: "phone")))
         case 1...3: return .user(.openDevice(user: user, device: device, name: name))
         case 4: return .user(.revokeDevice(user: user, device: device))
         case 5: return .user(.updateProfile(user: user, change: ProfileChange(displayName: name)))
         case 6: return .user(.setLastSeen(user: user, atMs: number(2_000_000)))
         case 7: return .conversation(.createDirect(conversation: id(4), by: user, peer: id(5)))
         case 8:
-            return .conversation(.createGroup(
-                NewGroup(conversation: room, creator: user, members: [id(5), id(5)], title: name)))
+            return .conversation(
+                .createGroup(
+                    NewGroup(
+                        conversation: room, creator: user, members: [id(5), id(5)], title: name)))
         case 9: return .message(in: id(6), peer: id(5), by: by, .send(content))
         case 10: return .message(in: room, peer: nil, by: by, .send(content))
         case 11: return .message(in: room, peer: nil, by: by, .edit(seq, content))
         case 12: return .message(in: room, peer: nil, by: by, .erase(seq))
         case 13...14:
             let role = Role(rawValue: UInt8(number(4)))
-            return .conversation(.changeMembers(conversation: room, by: user, users: [id(5)], role: role))
+            return .conversation(
+                .changeMembers(conversation: room, by: user, users: [id(5)], role: role))
         case 15: return .conversation(.setTitle(conversation: room, by: user, title: name))
         case 16:
             let touch = FeedTouch(conversation: room, change: number(99), head: seq, m: number(2))

@@ -45,7 +45,8 @@ import Testing
         try world.run(command)
         try world.run(
             .message(in: group, peer: nil, by: Author(user: ann, cid: Make.cid(9)), .erase(3)))
-        try world.run(.conversation(.changeMembers(conversation: group, by: bob, users: [bob], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: bob, users: [bob], role: nil)))
         let before = try entries
         try open(members: [bob])
         try world.run(command)
@@ -58,7 +59,9 @@ import Testing
         for one in [last, later] { try world.run(.imported(group, .messages([one]))) }
         #expect(try entries.map(\.atMs) == [100, 100, 100, 100, 200])
         #expect(try world.ask.page(of: group, asker: bob)?.entries.last?.seq == 4)
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: [bob], role: .member)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ann, users: [bob], role: .member))
+        )
         let before = try entries
         try world.run(.imported(group, .messages([last])))
         #expect(try entries == before)
@@ -83,7 +86,8 @@ import Testing
     @Test mutating func olderHistoryMovesAConversationNeitherUpNorDown() throws {
         let sent = try world.send("today", by: ann, to: group)
         for number: UInt64 in [2, 1] {
-            let rename = Command.conversation(.setTitle(conversation: group, by: ann, title: "\(number)"))
+            let rename = Command.conversation(
+                .setTitle(conversation: group, by: ann, title: "\(number)"))
             for command in [rename, .imported(group, .messages([message(number, "old")]))] {
                 world.nowMs += 10
                 try world.run(command)

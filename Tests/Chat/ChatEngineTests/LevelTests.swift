@@ -161,12 +161,14 @@ import Testing
         let group = try world.group(users)
         func leave(_ user: UserID) throws {
             _ = try world.run(
-                .conversation(.changeMembers(conversation: group, by: user, users: [user], role: nil)))
+                .conversation(
+                    .changeMembers(conversation: group, by: user, users: [user], role: nil)))
         }
         try leave(users[1])
         world.level = .newest
         for title in ["canary", "sparrow"] {
-            _ = try world.run(.conversation(.setTitle(conversation: group, by: users[0], title: title)))
+            _ = try world.run(
+                .conversation(.setTitle(conversation: group, by: users[0], title: title)))
             if title == "canary" { try leave(users[2]) }
         }
         func title(_ user: UserID) throws -> String? {

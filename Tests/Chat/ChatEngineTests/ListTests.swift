@@ -33,7 +33,8 @@ import Testing
         try world.run(.message(in: group, peer: nil, by: author, .erase(first.seq)))
         #expect(try world.ask.changed(group, asker: users[1])?.unread == 1)
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
         #expect(try world.ask.changed(group, asker: users[1])?.unread == 0)
     }
 
@@ -65,7 +66,8 @@ import Testing
         for round in 0..<60 {
             if round % 20 == 5 { activeAtMs = try world.send("x", by: users[0], to: group).atMs }
             world.nowMs += 10
-            try world.run(.conversation(.setTitle(conversation: group, by: users[0], title: "\(round)")))
+            try world.run(
+                .conversation(.setTitle(conversation: group, by: users[0], title: "\(round)")))
             let view = try #require(try world.ask.conversation(group, asker: users[1]))
             #expect(view.activeAtMs == activeAtMs && view.lastAtMs == world.nowMs)
         }

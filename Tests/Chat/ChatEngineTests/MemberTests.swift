@@ -9,8 +9,9 @@ import Testing
     private func change(
         _ group: ConversationID, by: Int, _ others: [Int], _ role: Role?
     ) -> Command {
-        .conversation(.changeMembers(
-            conversation: group, by: users[by], users: others.map { users[$0] }, role: role))
+        .conversation(
+            .changeMembers(
+                conversation: group, by: users[by], users: others.map { users[$0] }, role: role))
     }
 
     @Test("A group begins with its creator as owner, then the others; a retry is the same group")
@@ -23,7 +24,8 @@ import Testing
         #expect(bodies[2] == .membership(user: users[2], change: .joined, role: .member))
         #expect(world.told.allSatisfy { $0.audience == users[..<3].sorted() })
         let again = NewGroup(conversation: group, creator: users[0], members: [], title: "")
-        #expect(try world.run(.conversation(.createGroup(again))) == .conversation(group, isNew: false))
+        #expect(
+            try world.run(.conversation(.createGroup(again))) == .conversation(group, isNew: false))
         let view = try #require(try world.ask.conversation(group, asker: users[2]))
         #expect(view.memberCount == 3 && view.title == "group" && view.role == .member)
         #expect(view.state.floor == 1 && view.state.unread == 0 && view.state.head == 3)
@@ -112,7 +114,9 @@ import Testing
     func repairOfAbandonedGroup() throws {
         var world = World()
         let group = try world.group([users[0]])
-        #expect(try world.run(.conversation(.setRule(conversation: group, by: users[0], .open(true)))) == .done)
+        #expect(
+            try world.run(.conversation(.setRule(conversation: group, by: users[0], .open(true))))
+                == .done)
         #expect(try world.run(change(group, by: 0, [0], nil)) == .done)
         world.rows.put(.conversations, KeySchema.head(group), nil)
         try world.mend(group)
@@ -230,7 +234,8 @@ import Testing
         let direct = try world.direct(users[0], users[1])
         #expect(try world.run(change(direct, by: 0, [2], .member)).code == .permissionDenied)
         #expect(try world.run(change(direct, by: 0, [0], nil)).code == .permissionDenied)
-        let again = Command.conversation(.createDirect(conversation: direct, by: users[1], peer: users[0]))
+        let again = Command.conversation(
+            .createDirect(conversation: direct, by: users[1], peer: users[0]))
         #expect(try world.run(again) == .conversation(direct, isNew: false))
         let title = Command.conversation(.setTitle(conversation: direct, by: users[0], title: "us"))
         #expect(try world.run(title).code == .permissionDenied)
@@ -248,11 +253,14 @@ import Testing
         #expect(try world.run(change(group, by: 0, [3, 3], .member)) == .done)
         #expect(
             try world.run(change(group, by: 0, [1, 2, 3, 4], .member)).code == .invalidArgument)
-        let title = Command.conversation(.setTitle(conversation: group, by: users[0], title: "123456"))
+        let title = Command.conversation(
+            .setTitle(conversation: group, by: users[0], title: "123456"))
         #expect(try world.run(title).code == .invalidArgument)
-        let member = Command.conversation(.setTitle(conversation: group, by: users[1], title: "12345"))
+        let member = Command.conversation(
+            .setTitle(conversation: group, by: users[1], title: "12345"))
         #expect(try world.run(member).code == .permissionDenied)
-        let right = Command.conversation(.setTitle(conversation: group, by: users[0], title: "12345"))
+        let right = Command.conversation(
+            .setTitle(conversation: group, by: users[0], title: "12345"))
         #expect(try world.run(right) == .done)
         #expect(world.told.map(\.entry.body) == [.settings(title: "12345")])
         #expect(try world.ask.conversation(group, asker: users[1])?.title == "12345")

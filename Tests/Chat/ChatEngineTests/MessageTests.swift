@@ -55,7 +55,8 @@ import Testing
         #expect(try world.ask.conversation(notes, asker: users[1]) == nil)
         var old = World()
         old.level = .first
-        let early = Command.conversation(.createDirect(conversation: notes, by: users[0], peer: users[0]))
+        let early = Command.conversation(
+            .createDirect(conversation: notes, by: users[0], peer: users[0]))
         #expect(try old.run(early).code == .invalidArgument, "as the first release had it")
     }
 
@@ -81,7 +82,8 @@ import Testing
         let group = try world.group(Array(users[..<2]))
         let sent = try world.send("bye", by: users[1], to: group, cid: 5)
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[1], users: [users[1]], role: nil)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[1], users: [users[1]], role: nil)))
         #expect(try world.send("bye", by: users[1], to: group, cid: 5).seq == sent.seq)
         let command = Command.message(
             in: group, peer: nil, by: author(1, 5), .send(MessageContent(text: "bye")))
@@ -120,8 +122,7 @@ import Testing
             .mark(conversation: group, user: users[3], delivered: 1, read: 1),
             .conversation(.setTitle(conversation: group, by: users[3], title: "mine")),
             .conversation(
-                .changeMembers(
-                    conversation: group, by: users[3], users: [users[3]], role: .member)),
+                .changeMembers(conversation: group, by: users[3], users: [users[3]], role: .member)),
             .conversation(.createDirect(conversation: group, by: users[3], peer: users[0])),
             .message(in: Make.conversation(77), peer: nil, by: author(0, 9), .send(content)),
         ]

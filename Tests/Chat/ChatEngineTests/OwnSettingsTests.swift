@@ -25,7 +25,8 @@ import Testing
         try set { $0.saved = [seqs[0], seqs[2]] }
         try set { $0.draft = "later" }
         #expect(try own?.saved == [seqs[0], seqs[2]] && own?.section == "Work")
-        try world.run(.conversation(.changeMembers(conversation: group, by: bob, users: [bob], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: bob, users: [bob], role: nil)))
         #expect(try set { $0.saved = [seqs[1]] } == .notFound)
         #expect(try set { $0.unsaved = [seqs[0]] } == nil)
         #expect(try own?.saved == [seqs[2]])

@@ -42,10 +42,13 @@ import Testing
         let group = try world.group(Array(users[..<2]))
         for number in 0..<3 { try world.send("\(number)", by: users[0], to: group) }
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
+        )
         for number in 0..<3 { try world.send("\(number)", by: users[0], to: group) }
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[1], users: [users[1]], role: nil)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[1], users: [users[1]], role: nil)))
         for number in 0..<2 { try world.send("\(number)", by: users[0], to: group) }
         let readable: [[UInt64]] = [Array(1...12), Array(1...10), Array(6...12)]
         let seqs: [UInt64] = Array(0...14) + [.max - 1, .max]

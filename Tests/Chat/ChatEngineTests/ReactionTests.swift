@@ -92,8 +92,9 @@ import Testing
         #expect(try react("👍", by: users[2], to: seq, in: group, &world) == nil)
         func change(_ role: Role?) throws {
             try world.run(
-                .conversation(.changeMembers(
-                    conversation: group, by: users[0], users: [users[2]], role: role)))
+                .conversation(
+                    .changeMembers(
+                        conversation: group, by: users[0], users: [users[2]], role: role)))
         }
         try change(nil)
         #expect(try reactions(seq, in: group, for: users[2], world).map(\.count) == [1])

@@ -51,8 +51,10 @@ import Testing
         let blobs = (2...60).map(Make.blob)
         for (number, blob) in blobs.enumerated() {
             try world.run(
-                .blob(.registerBlob(
-                    BlobRecord(blob: blob, contentHash: [1], uploader: ann, type: "a/b", size: 1))))
+                .blob(
+                    .registerBlob(
+                        BlobRecord(
+                            blob: blob, contentHash: [1], uploader: ann, type: "a/b", size: 1))))
             if number < 30 {
                 try world.send(
                     "", by: ann, to: room, media: [MediaReference(blob: blob, name: "a")])
@@ -77,9 +79,12 @@ import Testing
     mutating func groupPicture() throws {
         let picture = GroupProfile(avatar: file.blob.description)
         try world.run(.conversation(.setGroupProfile(conversation: room, by: ann, picture)))
-        try world.run(.conversation(.setGroupProfile(conversation: room, by: ann, .init(description: "birds"))))
+        try world.run(
+            .conversation(
+                .setGroupProfile(conversation: room, by: ann, .init(description: "birds"))))
         #expect(try step(afterMs: 60_000) == nil)
-        try world.run(.conversation(.setGroupProfile(conversation: room, by: ann, .init(avatar: ""))))
+        try world.run(
+            .conversation(.setGroupProfile(conversation: room, by: ann, .init(avatar: ""))))
         #expect(try step() == .condemned)
     }
 
@@ -100,7 +105,9 @@ import Testing
         #expect(try world.run(.held(untilMs: world.nowMs - 1, send)) == .refused(.lookUpExpired))
         #expect(try world.run(.held(untilMs: world.nowMs, send)).code == nil)
         #expect(try step(afterMs: 30_000) == .kept(sinceMs: world.nowMs))
-        #expect(try world.run(.blob(.setFate(file.blob, BlobFate(step: 4, .deleted)))).code == .conflict)
+        #expect(
+            try world.run(.blob(.setFate(file.blob, BlobFate(step: 4, .deleted)))).code == .conflict
+        )
         #expect(try step(afterMs: 600_000) == nil && world.ask.usage(of: ann) == 70)
     }
 

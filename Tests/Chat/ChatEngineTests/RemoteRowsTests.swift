@@ -38,10 +38,14 @@ import Testing
                 parent: map.shard(of: slot), child: map.nextShard, slot: slot,
                 isByKind: slot.rawValue == 0)
             try run(.cluster(.split(.reserve, split)))
-            while let (step, next) = try all.nextSplitStep() { try run(.cluster(.split(step, next))) }
+            while let (step, next) = try all.nextSplitStep() {
+                try run(.cluster(.split(step, next)))
+            }
         }
         try #require(map.owners(of: .conversations) == [1, 3, 4])
-        for number in 1...4 as ClosedRange<UInt64> { try run(.user(.createAccount(Make.account(number)))) }
+        for number in 1...4 as ClosedRange<UInt64> {
+            try run(.user(.createAccount(Make.account(number))))
+        }
         for group in groups {
             let new = NewGroup(
                 conversation: group, creator: users[0], members: Array(users[1...]), title: "t")

@@ -87,20 +87,25 @@ import Testing
         let (user, group) = (Make.user(2 + random.next() % 6), Make.conversation(number))
         let blob = Make.blob(number * 400)
         let commands: [Command] = [
-            .user(.updateProfile(
-                user: Make.user(number),
-                change: ProfileChange(displayName: "Name \(random.next() % 9)"))),
-            .conversation(.createGroup(
-                NewGroup(conversation: group, creator: owner, members: [user], title: "a b"))),
-            .conversation(.changeMembers(conversation: group, by: owner, users: [user], role: .member)),
+            .user(
+                .updateProfile(
+                    user: Make.user(number),
+                    change: ProfileChange(displayName: "Name \(random.next() % 9)"))),
+            .conversation(
+                .createGroup(
+                    NewGroup(conversation: group, creator: owner, members: [user], title: "a b"))),
+            .conversation(
+                .changeMembers(conversation: group, by: owner, users: [user], role: .member)),
             .retention(group, .exempt(random.next() % 2 == 0)),
             .program(.addWebhook(group, Make.user(900 + number), by: nil)),
             .people(
                 .relate(
                     pair: Make.conversation(100 + number), by: owner, peer: Make.user(1 + number),
                     .block(random.next() % 2 == 0))),
-            .blob(.registerBlob(
-                BlobRecord(blob: blob, contentHash: [], uploader: owner, type: "", size: number))),
+            .blob(
+                .registerBlob(
+                    BlobRecord(blob: blob, contentHash: [], uploader: owner, type: "", size: number)
+                )),
             .blob(.setFate(blob, BlobFate(step: 2, .deleted))),
         ]
         return commands[Int(random.next() % UInt64(commands.count))]

@@ -217,10 +217,11 @@ import Testing
         let (user, device) = (users[0], Make.device(1))
         world.nowMs = 1_790_000_000_000 + 8_766 * Self.hour
         try world.run(
-            .user(.createAccount(
-                NewAccount(
-                    user: user, name: "ann", displayName: "", credential: [1], device: device,
-                    deviceName: "phone"))))
+            .user(
+                .createAccount(
+                    NewAccount(
+                        user: user, name: "ann", displayName: "", credential: [1], device: device,
+                        deviceName: "phone"))))
         try world.run(.user(.setLastSeen(user: user, atMs: world.nowMs)))
         world.nowMs = 1_790_000_000_000
         try world.run(.user(.setLastSeen(user: user, atMs: world.nowMs)))

@@ -85,10 +85,11 @@ struct World {
     mutating func group(_ users: [UserID], number: UInt64 = 1) throws -> ConversationID {
         let conversation = Make.conversation(number)
         try run(
-            .conversation(.createGroup(
-                NewGroup(
-                    conversation: conversation, creator: users[0],
-                    members: Array(users.dropFirst()), title: "group"))))
+            .conversation(
+                .createGroup(
+                    NewGroup(
+                        conversation: conversation, creator: users[0],
+                        members: Array(users.dropFirst()), title: "group"))))
         return conversation
     }
 
@@ -107,7 +108,8 @@ struct World {
         while let conversation = try ask.conversationsWithWork(slots: all, limit: 1).first {
             let work = try #require(try ask.feedWork(of: conversation))
             _ = try run(work.touches.map { .feed(.touchFeed(user: $0.user, touch: $0.touch)) })
-            try run(.feed(.clearWork(conversation: conversation, work: .feeds, change: work.change)))
+            try run(
+                .feed(.clearWork(conversation: conversation, work: .feeds, change: work.change)))
         }
     }
 

@@ -1,4 +1,5 @@
 import ChatModel
+import Fuzz
 import MagpieClient
 import NIOCore
 import NIOHTTP1
@@ -63,11 +64,13 @@ struct HTTPClientTests {
                 case "/v1/search/-":
                     let line = String(decoding: body, as: UTF8.self)
                     site.searches.withLock { $0.append(line) }
-                    reply = HTTPAnswerEncoder(.json, links: NoLinks()).results(
-                        FakeServer.results(SearchQuery(text: "found")))
+                    reply = SampleRequest(.json, links: NoLinks()).answer(
+                        PageCalls.searchMessages,
+                        with:
+                            FakeServer.results(SearchQuery(text: "found")))
                 case "/v1/sessions":
                     status = .unauthorized
-                    reply = HTTPAnswerEncoder.problem(ServiceError(.unauthenticated, "no"))
+                    reply = ProblemCodec.encode(ServiceError(.unauthenticated, "no"))
                 default: break
                 }
                 headers.add(name: "Content-Length", value: String(reply.count))
@@ -154,7 +157,7 @@ struct HTTPClientTests {
             #expect(answer == FakeServer.results(SearchQuery(text: "found")))
             #expect(
                 site.searches.withLock { $0 }
-                    == ["GET ?q=a%20b&has=file&limit=3&cursor=c%2Bd\n"])
+                    == ["GET ?q=a%20b&has=file&cursor=c%2Bd&limit=3\n"])
             #expect(site.bearer.withLock { $0 } == ["Bearer t"])
         }
     }
@@ -164,7 +167,7 @@ struct HTTPClientTests {
         try await served { client, _ in
             let body = SignInRequest(username: "a", password: "b", deviceName: "")
             await #expect(throws: ServiceError(.unauthenticated, "no")) {
-                try await APIClient(client).signIn(body)
+                try await APIClient(client).send(SignInCalls.createSession(body))
             }
         }
     }

@@ -1,4 +1,5 @@
 import ChatModel
+import Fuzz
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -94,11 +95,16 @@ struct NodeRouterTests {
         try await routed([bad, good]) { router in
             let api = APIClient(router)
             let signIn = SignInRequest(username: "a", password: "b", deviceName: "")
-            await #expect(throws: ServiceError.self) { try await api.signIn(signIn) }
-            await #expect(throws: ServiceError.self) { try await api.testPush(token: "t") }
             await #expect(throws: ServiceError.self) {
-                try await api.createConversation(
-                    .createGroup(members: [], title: "", cid: nil), token: "t")
+                try await api.send(SignInCalls.createSession(signIn))
+            }
+            await #expect(throws: ServiceError.self) {
+                try await api.send(PushCalls.testPush(), token: "t")
+            }
+            await #expect(throws: ServiceError.self) {
+                try await api.send(
+                    ConversationCalls.createConversation(
+                        .createGroup(members: [], title: "", cid: nil), nil), token: "t")
             }
         }
         #expect((bad.count, good.count) == (3, 0))
@@ -124,10 +130,12 @@ struct NodeRouterTests {
         var entry = ClientCoreTests.entry(1)
         entry.body = .message(
             Message(content: MessageContent(text: "", media: [file]), revision: 1))
-        let page = HTTPAnswerEncoder(.binary, links: Links()).page(
-            PageView(
-                conversation: entry.conversation, entries: [entry], hasMore: false,
-                hasMoreBefore: false, hasMoreAfter: false, floor: 1))
+        let page = SampleRequest(.binary, links: Links()).answer(
+            PageCalls.listEntries,
+            with:
+                PageView(
+                    conversation: entry.conversation, entries: [entry], hasMore: false,
+                    hasMoreBefore: false, hasMoreAfter: false, floor: 1))
         let dying = Node { head in
             guard let range = head.headers.first(name: "Range") else { return (.ok, page) }
             return range == "bytes=0-4194303"

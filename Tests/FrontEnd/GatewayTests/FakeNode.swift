@@ -6,10 +6,7 @@ import Synchronization
 
 /// A node in memory: enough of ``NodePorts`` to see what the gateway asks and does with answers.
 /// Tokens are `good-NAME`; every send is accepted and heard by all attached sockets.
-final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, PeoplePort,
-    OperatorPort, ChangePort, ConversationPort, SearchPort, PresencePort, UploadsPort, DownloadPort,
-    BackupPort, ImportPort, ExportPort
-{
+final class FakeNode: SocketPort, Authenticator, UploadsPort, DownloadPort, ExportPort {
     struct State {
         var endpoints: [SessionEndpoint] = []
         var cleanDetaches = 0
@@ -29,6 +26,7 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         var cachedReads = 0
         var networks: [String] = []
         var searches: [SearchQuery] = []
+        var inputs: [String] = []
         /// How long users are to rest.
         var rests: [UserID: Milliseconds] = [:]
     }
@@ -50,10 +48,7 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
     /// Something of what the node saw.
     var ports: NodePorts {
         NodePorts(
-            sockets: self, registrations: self, signIns: self, profiles: self, people: self,
-            operators: self, changes: self, conversations: self, searches: self, presence: self,
-            uploads: self, downloads: self, backups: self, imports: self, exports: self,
-            identities: FakeKeys(), keyEpochs: FakeKeys())
+            sockets: self, authenticator: self, uploads: self, downloads: self, exports: self)
     }
 
     func seen<Value: Sendable>(_ what: (State) -> Value) -> Value {
@@ -82,67 +77,9 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         Task { answer(result) }
     }
 
-    private func view(_ user: UserID) -> UserView {
-        UserView(id: user, username: "someone", displayName: "Some One", avatar: "")
-    }
-
-    private func signedIn(_ name: String) -> SignedIn {
-        SignedIn(
-            user: UserView(id: Self.user(name), username: name, displayName: name, avatar: ""),
-            device: DeviceID(high: 1, low: 2), token: "good-" + name,
-            expiresAtMs: FakeHost.wallMs + 3_600_000)
-    }
-
-    func register(_ request: Registration, answer: @escaping Answer<SignedIn>) {
-        guard request.username != "taken" else {
-            return reply(answer, .failure(ServiceError(.conflict, "username: is taken")))
-        }
-        guard request.mode == .open || request.invite == "welcome" else {
-            return reply(
-                answer, .failure(ServiceError(.permissionDenied, "registration is closed")))
-        }
-        reply(answer, .success(signedIn(request.username)))
-    }
-
     /// Only `boss` is an operator.
-    func people(
-        _ request: PeopleRequest, by identity: Identity, answer: @escaping Answer<PeopleAnswer>
-    ) {
-        var account = Account()
-        account.isOperator = identity.user == Self.user("boss")
-        let own = AccountView(
-            user: view(identity.user), account: account, isLastSeenVisible: true, mayInvite: false,
-            devices: 1)
-        reply(answer, .success(request == .account ? .account(own) : .done))
-    }
-
-    func operate(
-        _ request: OperatorRequest, by identity: Identity?, answer: @escaping Answer<PeopleAnswer>
-    ) {
-        reply(answer, .success(.settings(membersMayInvite: false, defaultGroups: [])))
-    }
-
-    func inventory(_ request: InventoryRequest, answer: @escaping Answer<any Encodable & Sendable>)
-    {
-        reply(answer, .success(ConversationList()))
-    }
-
-    func newPassword() -> String { "a fake password" }
-
-    func state(from network: String?, answer: @escaping Answer<RegistrationState>) {
-        reply(answer, .success(RegistrationState()))
-    }
-
-    func checkName(of request: Registration, answer: @escaping Answer<Void>) {
-        reply(answer, .success(()))
-    }
-
-    func backUp(_ request: BackupRequest, answer: @escaping Answer<[UInt8]>) {
-        reply(answer, .failure(.olderNodes))
-    }
-
-    func importBatch(_ request: ImportRequest, answer: @escaping Answer<ImportAnswer>) {
-        reply(answer, .failure(.olderNodes))
+    func isOperator(_ identity: Identity, answer: @escaping Answer<Bool>) {
+        reply(answer, .success(identity.user == Self.user("boss")))
     }
 
     func export(
@@ -152,37 +89,8 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         reply(answer, .failure(.olderNodes))
     }
 
-    func invitation(
-        _ id: InvitationID, from network: String, answer: @escaping Answer<InvitationView>
-    ) {
-        reply(answer, .failure(.invitationOver))
-    }
-
     func charge(_ user: UserID, microseconds: Int) -> Milliseconds? {
         state.withLock { $0.rests[user] }
-    }
-
-    func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>) {
-        state.withLock { $0.networks.append(request.network) }
-        guard request.password == "right" else {
-            return reply(
-                answer,
-                .failure(ServiceError(.rateLimited, "too many tries", retryAfterMs: 1_500)))
-        }
-        reply(answer, .success(signedIn(request.username)))
-    }
-
-    func refresh(_ identity: Identity, token: String, answer: @escaping Answer<SignedIn>) {
-        reply(answer, .success(signedIn("again")))
-    }
-
-    func signOut(_ identity: Identity, device: DeviceID, answer: @escaping Answer<Void>) {
-        reply(answer, .success(()))
-    }
-
-    func issueTicket(_ identity: Identity, answer: @escaping Answer<Ticket>) {
-        reply(
-            answer, .success(Ticket(ticket: "ticket", expiresAtMs: FakeHost.wallMs + 60_000)))
     }
 
     func authenticate(
@@ -200,14 +108,6 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
 
     func authenticateForSetUp(token: String, answer: @escaping Answer<Identity>) {
         authenticate(.token(token), reading: nil, answer: answer)
-    }
-
-    func updateProfile(
-        _ identity: Identity, _ request: ProfileRequest, answer: @escaping Answer<UserView>
-    ) {
-        var user = view(identity.user)
-        if let name = request.displayName { user.displayName = name }
-        reply(answer, .success(user))
     }
 
     func submit(
@@ -267,85 +167,6 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         }
     }
 
-    func users(
-        _ ids: [UserID], for identity: Identity, answer: @escaping Answer<[UserView]>
-    ) {
-        reply(answer, .success(ids.map(view)))
-    }
-
-    func usage(of identity: Identity, answer: @escaping Answer<Usage>) {
-        reply(answer, .success(Usage(usedBytes: 0, quotaBytes: nil)))
-    }
-
-    func user(
-        named name: String, for identity: Identity, answer: @escaping Answer<[UserView]>
-    ) {
-        reply(answer, .success(name == "nobody" ? [] : [view(Self.user(name))]))
-    }
-
-    func devices(_ identity: Identity, answer: @escaping Answer<[DeviceView]>) {
-        reply(
-            answer,
-            .success([DeviceView(id: identity.device, name: "phone", createdAtMs: 1)]))
-    }
-
-    private func conversationView(_ state: State) -> ConversationView {
-        let head = EntrySequence(state.entries.count)
-        return ConversationView(
-            kind: .group, title: "three", memberCount: 1, members: [], role: .owner,
-            state: ChangedView(
-                conversation: Self.conversation, head: head, m: head, floor: 1, unread: 0,
-                delivered: 0, read: 0, marks: [], last: state.entries.last, hasLeft: false),
-            lastAtMs: 0)
-    }
-
-    func conversation(
-        _ id: ConversationID, for identity: Identity, answer: @escaping Answer<ConversationView>
-    ) {
-        guard id == Self.conversation else {
-            return reply(answer, .failure(ServiceError(.notFound, "no such conversation")))
-        }
-        reply(answer, .success(state.withLock { conversationView($0) }))
-    }
-
-    func conversations(
-        for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,
-        answer: @escaping Answer<ListView<ConversationView>>
-    ) {
-        let view = state.withLock { conversationView($0) }
-        reply(answer, .success(ListView(items: [view], cursor: cursor ?? "next-\(limit)")))
-    }
-
-    func members(
-        of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
-        answer: @escaping Answer<ListView<MemberView>>
-    ) {
-        let member = MemberView(user: identity.user, role: .owner, joinedSeq: 1)
-        reply(answer, .success(ListView(items: [member], cursor: nil)))
-    }
-
-    func marks(
-        of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
-        answer: @escaping Answer<ListView<MarkView>>
-    ) {
-        let mark = MarkView(user: identity.user, delivered: 2, read: 1)
-        reply(answer, .success(ListView(items: [mark], cursor: nil)))
-    }
-
-    func reactors(
-        to seq: EntrySequence, in id: ConversationID, for identity: Identity, cursor: String?,
-        limit: Int, answer: @escaping Answer<ListView<ReactorView>>
-    ) {
-        reply(answer, .success(ListView(items: [], cursor: nil)))
-    }
-
-    func page(
-        _ id: ConversationID, part: PagePart, limit: Int, for identity: Identity,
-        answer: @escaping Answer<PageView>
-    ) {
-        page(id, .newest, limit: limit, for: identity, answer: answer)
-    }
-
     func page(
         _ id: ConversationID, _ anchor: PageAnchor, limit: Int, for identity: Identity,
         answer: @escaping Answer<PageView>
@@ -387,14 +208,6 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
             submit(change, by: identity, answer: wrap { .result($0) })
         case .watch: reply(wrap { .presence($0) }, .success([]))
         }
-    }
-
-    func presence(
-        of users: [UserID], for identity: Identity, answer: @escaping Answer<[PresenceView]>
-    ) {
-        reply(
-            answer,
-            .success(users.map { PresenceView(user: $0, state: .online, lastSeenMs: nil) }))
     }
 
     /// Finds every entry; the cursor `elsewhere` is not its own.

@@ -4,6 +4,7 @@ import FanOut
 import Logging
 import NIOCore
 import NIOPosix
+import Routing
 import Session
 import Synchronization
 import Testing
@@ -17,7 +18,6 @@ struct FakeHost: GatewayHost {
     }
 
     static let wallMs: Milliseconds = 1_700_000_000_000
-    var onAdminRequest: @Sendable (AdminRequest) -> Void = { _ in }
     var ready: @Sendable () -> Bool = { true }
 
     func wallMilliseconds() -> Milliseconds { Self.wallMs }
@@ -28,11 +28,6 @@ struct FakeHost: GatewayHost {
     func metrics() -> String { "magpie_up 1\n" }
     func nodes() -> [NodeView] { [NodeView(id: "node", url: "", load: 0.5, isSelf: true)] }
     func home(of user: UserID, isSigningIn: Bool) -> NodeView? { nil }
-    func administer(_ request: AdminRequest, by asker: Identity?) async throws -> AdminAnswer {
-        onAdminRequest(request)
-        guard case .people = request else { return .json(AdminAnswer.Done()) }
-        return .people(.settings(membersMayInvite: false, defaultGroups: []))
-    }
     func randomSeed() -> UInt64 { 42 }
     func confirmKey() async throws {}
     func isOperator(token: String) -> Bool { token == "operator" }
@@ -42,7 +37,7 @@ struct FakeHost: GatewayHost {
 
 /// A gateway on a free port, for the time of `body`.
 func withGateway(
-    node: FakeNode = FakeNode(), host: FakeHost = FakeHost(),
+    node: FakeNode = FakeNode(), routes: Routes? = nil, host: FakeHost = FakeHost(),
     configure: (inout GatewayConfiguration) -> Void = { _ in }, logger: Logger = .silent,
     _ body: (Running) async throws -> Void
 ) async throws {
@@ -55,7 +50,7 @@ func withGateway(
     ]
     configure(&configuration)
     let gateway = Gateway(configuration, group: group, logger: logger)
-    gateway.open(node.ports, host)
+    gateway.open(node.ports, routes ?? node.routes, host)
     let (ports, bound) = AsyncStream.makeStream(of: Int.self)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask {

@@ -90,18 +90,6 @@ struct HTTPRoutesTests {
         }
     }
 
-    @Test("a page of long messages has fewer of them, and says that there are more")
-    func longPages() async throws {
-        let node = FakeNode()
-        node.state.withLock { $0.entries = (1...60).map(FakeNode.longEntry) }
-        try await withGateway(node: node) { gateway in
-            let path = "/v1/conversations/\(FakeNode.conversation)/entries?limit=60"
-            let page = try await gateway.request("GET", path, token: "good-a")
-            #expect(page.body.count < 600_000 && page.text.contains(#""more":true"#))
-            #expect(page.text.contains(#""seq":"60""#) && !page.text.contains(#""seq":"1""#))
-        }
-    }
-
     @Test("conversations, members, marks and entries answer what the node says")
     func conversations() async throws {
         try await withGateway { gateway in

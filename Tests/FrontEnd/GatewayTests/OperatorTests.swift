@@ -48,9 +48,10 @@ struct OperatorTests {
         ])
     func needsProof(method: String, path: String) async throws {
         try await withGateway { gateway in
-            for (token, status) in [(nil, 401), ("good-boss", 401), ("operator", 200)] {
+            for (token, isLetIn) in [(nil, false), ("good-boss", false), ("operator", true)] {
                 let answer = try await gateway.request(method, path, token: token)
-                #expect(answer.status == status, "\(token ?? "none")")
+                let statuses = isLetIn ? [200, FakeNode.reached.code.status] : [401]
+                #expect(statuses.contains(answer.status), "\(token ?? "none")")
             }
         }
     }
@@ -61,8 +62,9 @@ struct OperatorTests {
     func accounts(path: String) async throws {
         try await withGateway { gateway in
             #expect(try await gateway.request("POST", path).status == 401)
-            for (token, status) in ["bad": 401, "good-ada": 403, "good-boss": 200, "operator": 200]
-            {
+            let reached = FakeNode.reached.code.status
+            let statuses = ["bad": 401, "good-ada": 403, "good-boss": reached, "operator": reached]
+            for (token, status) in statuses {
                 let answer = try await gateway.request("POST", path, token: token)
                 #expect(answer.status == status, "\(token)")
             }
@@ -120,7 +122,7 @@ struct OperatorTests {
             #expect(answer.status == 503)
             #expect(answer.text.contains("node 3 at 10.0.0.3:9080"))
         }
-        gateway.open(running.node.ports, FakeHost())
+        gateway.open(running.node.ports, running.node.routes, FakeHost())
         #expect(try await running.request("GET", "/readyz").status == 200)
         await gateway.stop()
         try await task.value

@@ -43,7 +43,9 @@ struct SearchRoutesTests {
             let binary = try await gateway.request(
                 "GET", "/v1/search?q=hi", token: "good-a",
                 headers: ["Accept: application/x-protobuf"])
-            #expect(try HTTPAnswerDecoder.results(binary.body, .binary).hits.count == 2)
+            #expect(
+                try PageCalls.searchMessages(SearchQuery(text: "")).decode(binary.body, .binary)
+                    .hits.count == 2)
         }
     }
 
@@ -56,7 +58,7 @@ struct SearchRoutesTests {
             afterMs: 0, has: [.image, .mention], sort: .relevance, limit: 100, cursor: "a+/= b",
             utcOffsetMinutes: -210)
         let rows: [(String, SearchQuery)] = [
-            (HTTPBodyEncoder.searchPath(whole), whole),
+            (PageCalls.searchMessages(whole).target, whole),
             ("/v1/search?q=a+b%20c", SearchQuery(text: "a b c")),
             ("/v1/search?q=100%&q=second", SearchQuery(text: "100%")),
             ("/v1/search?q=%ff%41&x=1", SearchQuery(text: "\u{FFFD}A")),

@@ -20,7 +20,7 @@ import Testing
     @Test("Frames have the bytes of their page")
     func golden() {
         #expect(
-            Hex.encode(UpwardFrame(number: 7, socket: 65, .detach(isClean: true)).encoded())
+            Hex.encode(UpwardFrame(number: 7, socket: 65, .detach(isClean: true)).packed)
                 == "07410501")
         #expect(
             Hex.encode(

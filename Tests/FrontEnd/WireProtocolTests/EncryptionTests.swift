@@ -42,16 +42,14 @@ struct EncryptionTests {
                 #""settings":{"encryption":{"keyEpoch":3,"sharedWith":"\#(peer)"}}}"#
             ),
         ]
-        let encoder = HTTPAnswerEncoder(.json, links: SampleLinks())
         for (body, end) in lines {
-            let line = text(encoder.entry(WireSamples.entry(2, body)))
+            let line = text(PushCalls.json(of: WireSamples.entry(2, body), links: SampleLinks()))
             #expect(line.hasSuffix(end), "\(line)")
         }
     }
 
     @Test("entries and conversations read back", arguments: WireEncoding.allCases)
     func views(encoding: WireEncoding) throws {
-        let encoder = HTTPAnswerEncoder(encoding, links: SampleLinks())
         let content = MessageContent(text: "🔒", encrypted: message)
         let bodies: [EntryBody] = [
             .message(Message(content: content, revision: 2)), .edit(target: 2, content: content),
@@ -60,8 +58,8 @@ struct EncryptionTests {
         ]
         var (page, view) = (WireSamples.page, WireSamples.conversationView)
         (page.entries, view.keyEpoch) = (bodies.map { WireSamples.entry(2, $0) }, 3)
-        #expect(try HTTPAnswerDecoder.page(encoder.page(page), encoding) == page)
-        #expect(try HTTPAnswerDecoder.conversation(encoder.conversation(view), encoding) == view)
+        #expect(try PageCalls.listEntries.answered(page, encoding) == page)
+        #expect(try ConversationCalls.getConversation.answered(view, encoding) == view)
     }
 
     @Test("a send with a wrong length or version, or with plain fields, names the field")
@@ -76,52 +74,53 @@ struct EncryptionTests {
         for (members, field) in fields {
             let body = Array(#"{"cid":"\#(WireSamples.cid)",\#(members)}"#.utf8)
             let error = #expect(throws: ServiceError.self) {
-                try WireSamples.changes().send(body, .json)
+                try MessageCalls.sendMessage.read(body, .json)
             }
             #expect(error?.code == .invalidArgument && error?.detail.hasPrefix(field) == true)
         }
         let unbound = #expect(throws: ServiceError.self) {
-            try WireSamples.changes().send(Array(#"{"encrypted":"\#(base64)"}"#.utf8), .json)
+            try MessageCalls.sendMessage.read(Array(#"{"encrypted":"\#(base64)"}"#.utf8), .json)
         }
         #expect(unbound?.detail.hasPrefix("cid") == true)
     }
 
     @Test("bodies and answers read back as they were", arguments: WireEncoding.allCases)
     func calls(encoding: WireEncoding) throws {
-        let encoder = HTTPAnswerEncoder(encoding, links: SampleLinks())
         let own = OwnIdentity(version: .max, identity: [4, 5], backup: [6])
         let epoch = KeyEpoch(record: [1, 2], keys: [[4], [], [4, 4]])
         let shared = SharedKeys(user: WireSamples.peer, keys: [.init(keyEpoch: 7, key: [4])])
         let others = [UserIdentity(user: WireSamples.peer, identity: [4, 5])]
         let page = KeyEpochPage(keyEpochs: [epoch], hasMore: true)
-        typealias Body = HTTPBodyEncoder
-        #expect(try HTTPBodyDecoder.identity(Body.identity(own, encoding), encoding) == own)
-        #expect(try HTTPBodyDecoder.keyEpoch(Body.keyEpoch(epoch, encoding), encoding) == epoch)
+        let id = WireSamples.conversation
+        #expect(try EncryptionCalls.addIdentity.received(own, encoding) == own)
+        #expect(try EncryptionCalls.beginKeyEpoch.received((id, epoch), encoding).1 == epoch)
         #expect(
-            try HTTPBodyDecoder.sharedKeys(Body.sharedKeys(shared, encoding), encoding) == shared)
+            try EncryptionCalls.shareKeys.received((id, shared), encoding).1 == shared)
         #expect(
-            try HTTPAnswerDecoder.ownIdentities(encoder.ownIdentities([own]), encoding) == [own])
-        #expect(try HTTPAnswerDecoder.identities(encoder.identities(others), encoding) == others)
-        #expect(try HTTPAnswerDecoder.keyEpochs(encoder.keyEpochs(page), encoding) == page)
+            try EncryptionCalls.listOwnIdentities.answered([own], encoding) == [own])
+        #expect(try EncryptionCalls.listIdentities.answered(others, encoding) == others)
+        #expect(try EncryptionCalls.listKeyEpochs.answered(page, encoding) == page)
     }
 
     @Test("the calls have the names of the format page")
     func names() {
-        let (encoder, peer) = (HTTPAnswerEncoder(.json, links: SampleLinks()), WireSamples.peer)
+        let peer = WireSamples.peer
         let own = OwnIdentity(version: 1, identity: [4], backup: [6])
         let page = KeyEpochPage(keyEpochs: [KeyEpoch(record: [1], keys: [[4]])], hasMore: false)
         let shared = SharedKeys(user: peer, keys: [.init(keyEpoch: 7, key: [4])])
         #expect(
-            text(encoder.ownIdentities([own]))
+            text(EncryptionCalls.listOwnIdentities.answer([own], .json))
                 == #"{"identities":[{"version":1,"identity":"BA==","backup":"Bg=="}]}"#)
         #expect(
-            text(encoder.identities([UserIdentity(user: peer, identity: [4])]))
+            text(
+                EncryptionCalls.listIdentities.answer(
+                    [UserIdentity(user: peer, identity: [4])], .json))
                 == #"{"identities":[{"user":"\#(peer)","identity":"BA=="}]}"#)
         #expect(
-            text(encoder.keyEpochs(page))
+            text(EncryptionCalls.listKeyEpochs.answer(page, .json))
                 == #"{"keyEpochs":[{"record":"AQ==","keys":["BA=="]}],"more":false}"#)
         #expect(
-            text(HTTPBodyEncoder.sharedKeys(shared, .json))
+            text(EncryptionCalls.shareKeys(WireSamples.conversation, shared).body?(.json) ?? [])
                 == #"{"user":"\#(peer)","keys":[{"keyEpoch":7,"key":"BA=="}]}"#)
     }
 }

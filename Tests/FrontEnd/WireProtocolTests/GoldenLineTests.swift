@@ -195,7 +195,7 @@ struct GoldenLineTests {
     func problem() {
         let error = ServiceError(.rateLimited, "slow down", retryAfterMs: 900)
         #expect(
-            text(HTTPAnswerEncoder.problem(error))
+            text(ProblemCodec.encode(error))
                 == #"""
                 {"type":"about:blank","title":"Too Many Requests","status":429,\#
                 "code":"rate_limited","detail":"slow down","retryAfterMs":"900"}

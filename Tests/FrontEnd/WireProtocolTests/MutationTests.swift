@@ -1,7 +1,8 @@
 import Bytes
 import ChatModel
 import Testing
-import WireProtocol
+
+@testable import WireProtocol
 
 @Suite("Bytes gone wrong never trap")
 struct MutationTests {
@@ -37,9 +38,9 @@ struct MutationTests {
                     refused += 1
                 }
             }
-            _ = try? HTTPBodyDecoder.profile(bytes, encoding, Limits())
-            _ = try? HTTPAnswerDecoder.page(bytes, encoding)
-            _ = try? HTTPAnswerDecoder.results(bytes, encoding)
+            _ = try? ProfileCalls.updateMe.read(bytes, encoding)
+            _ = try? PageCalls.listEntries.response.decode(bytes, encoding)
+            _ = try? PageCalls.searchMessages.response.decode(bytes, encoding)
         }
         // Both outcomes occur, or the test would show nothing.
         #expect(good > 50 && refused > 500, "seed \(seed): \(good) good, \(refused) refused")

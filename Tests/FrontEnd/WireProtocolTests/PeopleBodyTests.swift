@@ -6,33 +6,33 @@ import WireProtocol
 struct PeopleBodyTests {
     @Test("every field arrives", arguments: WireEncoding.allCases)
     func fields(encoding: WireEncoding) throws {
-        func body(_ call: PeopleCall) throws -> PeopleBody {
-            PeopleBody(try call.sample(encoding), encoding, Limits())
+        func read<Input, Output>(_ call: PeopleCall, _ endpoint: Endpoint<Input, Output>) throws
+            -> Input
+        {
+            try endpoint.read(call.sample(encoding), encoding)
         }
         let group = WireSamples.conversation
         var guest = Registration(
             username: "", password: "", displayName: "Gus", deviceName: "web", invite: "code")
         guest.isGuest = true
-        #expect(try body(.guest).guest() == guest)
-        let deletion = PeopleRequest.deleteAccount(password: "secret", erasesMessages: true)
-        #expect(try body(.deletion).deletion() == deletion)
+        #expect(try read(.guest, SignInCalls.createGuest) == guest)
+        let deletion = try read(.deletion, ProfileCalls.deleteMe)
+        #expect(deletion.password == "secret" && deletion.erasesMessages)
         var terms = Invitation.Terms()
-        #expect(try PeopleBody([], encoding, Limits()).terms() == terms)
+        #expect(try InvitationCalls.createInvite.read([], encoding) == terms)
         (terms.conversation, terms.uses, terms.expiresMs, terms.guestUntilMs) = (group, 0, 5, 6)
-        #expect(try body(.invite).terms() == terms)
-        var report = Report(reporter: WireSamples.user, user: WireSamples.peer, reason: "spam")
+        #expect(try read(.invite, InvitationCalls.createInvite) == terms)
+        var report = Report(reporter: .server, user: WireSamples.peer, reason: "spam")
         (report.conversation, report.seq) = (group, 7)
-        #expect(try body(.report).report(by: WireSamples.user) == report)
-        #expect(try body(.mine).ownSettings() == WireSamples.own)
+        #expect(try read(.report, ModerationCalls.createReport) == report)
+        #expect(try read(.mine, ConversationCalls.updateMine).1 == WireSamples.own)
         let changes: [ServerChange] = [
             .setDefaultGroup(group, false), .setDefaultGroup(group, true), .letMembersInvite(false),
         ]
-        #expect(try body(.settings).serverChanges() == changes)
-        let profile = try HTTPBodyDecoder.profile(
-            PeopleCall.profile.sample(encoding), encoding, Limits())
+        #expect(try read(.settings, SettingsCalls.updateSettings) == changes)
+        let profile = try read(.profile, ProfileCalls.updateMe)
         #expect(profile.writers == .friends && profile.adders == .nobody)
-        let patch = try HTTPBodyDecoder.conversationPatch(
-            PeopleCall.rules.sample(encoding), encoding, Limits())
+        let patch = try read(.rules, ConversationCalls.updateConversation).1
         // A group must be closed before its history can be.
         #expect(patch.rules == [.open(false), .openHistory(false), .adminsOnly(true)])
     }

@@ -40,21 +40,20 @@ enum PeopleCall: CaseIterable {
 
     /// Nil if the body is read.
     func refusal(of bytes: [UInt8], _ encoding: WireEncoding) -> ServiceError? {
-        let body = PeopleBody(bytes, encoding, Limits())
         do {
             switch self {
-            case .guest: _ = try body.guest()
-            case .deletion: _ = try body.deletion()
-            case .invite: _ = try body.terms()
-            case .report: _ = try body.report(by: WireSamples.user)
-            case .mine: _ = try body.ownSettings()
-            case .settings: _ = try body.serverChanges()
-            case .profile: _ = try HTTPBodyDecoder.profile(bytes, encoding, Limits())
-            case .rules: _ = try HTTPBodyDecoder.conversationPatch(bytes, encoding, Limits())
+            case .guest: _ = try SignInCalls.createGuest.read(bytes, encoding)
+            case .deletion: _ = try ProfileCalls.deleteMe.read(bytes, encoding)
+            case .invite: _ = try InvitationCalls.createInvite.read(bytes, encoding)
+            case .report: _ = try ModerationCalls.createReport.read(bytes, encoding)
+            case .mine: _ = try ConversationCalls.updateMine.read(bytes, encoding)
+            case .settings: _ = try SettingsCalls.updateSettings.read(bytes, encoding)
+            case .profile: _ = try ProfileCalls.updateMe.read(bytes, encoding)
+            case .rules: _ = try ConversationCalls.updateConversation.read(bytes, encoding)
             }
             return nil
         } catch {
-            return error
+            return error as? ServiceError ?? ServiceError(.internal, "\(error)")
         }
     }
 }

@@ -1,4 +1,5 @@
 import ChatModel
+import Fuzz
 import Testing
 import WireProtocol
 
@@ -177,41 +178,41 @@ struct RefusalTests {
     func bodies() {
         let limits = Limits()
         expect("kind") {
-            try HTTPBodyDecoder.conversation(bytes(#"{"kind":"CLUB","members":[]}"#), .json, limits)
+            try ConversationCalls.createConversation.read(bytes(#"{"kind":"CLUB","members":[]}"#))
         }
         expect("members") {
-            try HTTPBodyDecoder.conversation(bytes(#"{"kind":"DIRECT"}"#), .json, limits)
+            try ConversationCalls.createConversation.read(bytes(#"{"kind":"DIRECT"}"#))
         }
         expect("role") {
-            try HTTPBodyDecoder.role(bytes(#"{"role":"KING"}"#), .json)
+            try ConversationCalls.setMember.read(bytes(#"{"role":"KING"}"#), .json)
         }
         expect("lastSeenVisibility") {
-            try HTTPBodyDecoder.profile(bytes(#"{"lastSeenVisibility":"X"}"#), .json, limits)
+            try ProfileCalls.updateMe.read(bytes(#"{"lastSeenVisibility":"X"}"#))
         }
         expect("username") {
-            try HTTPBodyDecoder.account(bytes(#"{"password":"x"}"#), .json, limits)
+            try SignInCalls.createAccount.read(bytes(#"{"password":"x"}"#))
         }
         expect("invite") {
             let invite = String(repeating: "x", count: limits.nameBytes + 1)
-            return try HTTPBodyDecoder.account(
-                bytes(#"{"username":"x","password":"x","invite":"\#(invite)"}"#), .json, limits)
+            return try SignInCalls.createAccount.read(
+                bytes(#"{"username":"x","password":"x","invite":"\#(invite)"}"#))
         }
         expect("password") {
-            try HTTPBodyDecoder.session(bytes(#"{"username":"x","password":7}"#), .json, limits)
+            try SignInCalls.createSession.read(bytes(#"{"username":"x","password":7}"#))
         }
         expect("Idempotency-Key") {
-            try WireSamples.changes(idempotencyKey: "soon").send(bytes(#"{"text":"x"}"#), .json)
+            try MessageCalls.sendMessage.read(bytes(#"{"text":"x"}"#), idempotencyKey: "soon")
         }
-        expect("text") { try WireSamples.changes().edit(1, bytes(#"{"txet":"x"}"#), .json) }
-        expect("emoji") { try WireSamples.changes().react(1, with: "tada", isRemoved: false) }
+        expect("text") { try MessageCalls.editMessage.read(bytes(#"{"txet":"x"}"#), .json) }
+        expect("emoji") { try MessageCalls.addReaction.read([]) }
     }
 
     @Test("the idempotency key stands in for a missing cid, and a new id for both")
     func idempotencyKey() throws {
         let body = bytes(#"{"text":"x"}"#)
-        let keyed = try WireSamples.changes(idempotencyKey: Self.cid).send(body, .json)
+        let keyed = try MessageCalls.sendMessage.read(body, idempotencyKey: Self.cid)
         #expect(keyed.cid == WireSamples.cid)
-        #expect(try WireSamples.changes().send(body, .json).cid == WireSamples.newID)
+        #expect(try MessageCalls.sendMessage.read(body).cid == SampleRequest.newID)
     }
 
     @Test("content types and Accept choose the encoding")

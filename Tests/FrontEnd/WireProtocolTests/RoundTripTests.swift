@@ -34,19 +34,16 @@ struct RoundTripTests {
 
     @Test("HTTP bodies read back as they were", arguments: WireEncoding.allCases)
     func bodies(encoding: WireEncoding) throws {
-        let limits = Limits()
         let options: [(String?, String?)] = [(nil, nil), ("", ""), ("Ada", "k7fq-2m9x")]
         for (displayName, invite) in options {
             let account = Registration(
                 username: "ada", password: "secret one", displayName: displayName, deviceName: "d",
                 invite: invite)
-            let bytes = HTTPBodyEncoder.account(account, encoding)
-            #expect(try HTTPBodyDecoder.account(bytes, encoding, limits) == account)
+            #expect(try SignInCalls.createAccount.received(account, encoding) == account)
         }
         let session = SignInRequest(username: "ada", password: "secret one", deviceName: "")
         #expect(
-            try HTTPBodyDecoder.session(
-                HTTPBodyEncoder.session(session, encoding), encoding, limits) == session)
+            try SignInCalls.createSession.received(session, encoding) == session)
         for profile in [
             ProfileRequest(), ProfileRequest(displayName: "", avatar: "", isLastSeenVisible: false),
             ProfileRequest(
@@ -62,28 +59,28 @@ struct RoundTripTests {
                 wire.lastSeenVisibility = isVisible ? .contacts : .nobody
             }
             let bytes = WireCodec.encode(wire, encoding)
-            #expect(try HTTPBodyDecoder.profile(bytes, encoding, limits) == profile)
+            #expect(try ProfileCalls.updateMe.read(bytes, encoding) == profile)
         }
         for body in [
             ChangeRequest.createDirect(peer: WireSamples.peer),
             .createGroup(members: [], title: "", cid: nil),
             .createGroup(members: [WireSamples.peer], title: "three", cid: WireSamples.cid),
         ] {
-            let bytes = HTTPBodyEncoder.conversation(body, encoding)
-            #expect(try HTTPBodyDecoder.conversation(bytes, encoding, limits) == body)
+            #expect(
+                try ConversationCalls.createConversation.received((body, nil), encoding).0 == body)
         }
         for (title, isOpen) in [(nil, true), ("", nil), ("new", false)] as [(String?, Bool?)] {
             var wire = WireConversationPatch()
             if let title { wire.title = title }
             if let isOpen { wire.openHistory = isOpen }
             let bytes = WireCodec.encode(wire, encoding)
-            let patch = try HTTPBodyDecoder.conversationPatch(bytes, encoding, limits)
-            #expect(
-                patch == (title, GroupProfile(), isOpen.map { [GroupRule.openHistory($0)] } ?? []))
+            let patch = try ConversationCalls.updateConversation.read(bytes, encoding).1
+            #expect(patch.title == title && patch.profile == GroupProfile())
+            #expect(patch.rules == isOpen.map { [GroupRule.openHistory($0)] } ?? [])
         }
         for role in [Role.member, .admin, .owner] {
-            #expect(
-                try HTTPBodyDecoder.role(HTTPBodyEncoder.role(role, encoding), encoding) == role)
+            let member = (WireSamples.conversation, WireSamples.peer, role)
+            #expect(try ConversationCalls.setMember.received(member, encoding).2 == role)
         }
         let (conversation, cid) = (WireSamples.conversation, WireSamples.cid)
         var wire = WireSend()
@@ -91,49 +88,47 @@ struct RoundTripTests {
         wire.set(WireSamples.content)
         let sent = WireCodec.encode(wire, encoding)
         #expect(
-            try WireSamples.changes().send(sent, encoding)
+            try MessageCalls.sendMessage.read(sent, encoding)
                 == .send(.conversation(conversation), cid: cid, content: WireSamples.content))
     }
 
     @Test("HTTP answers read back as they were", arguments: WireEncoding.allCases)
     func answers(encoding: WireEncoding) throws {
-        let encoder = HTTPAnswerEncoder(encoding, links: SampleLinks())
         let user = UserView(
             id: WireSamples.user, username: "ada", displayName: "Ada", avatar: "")
-        let signedIn = SignedIn(
+        var signedIn = SignedIn(
             user: user, device: WireSamples.device, token: "t", expiresAtMs: 1 << 41)
+        let password = AccountAdminCalls.NewPassword(username: "bea", password: "xhsx-hhxt")
+        let line = String(
+            decoding: AccountAdminCalls.addAccount.answer(password, .json), as: UTF8.self)
+        #expect(line == #"{"username":"bea","password":"xhsx-hhxt"}"#)
         let node = NodeView(id: "n1", url: "http://h:1", load: 0.25, isSelf: true)
-        let answer = try HTTPAnswerDecoder.signedIn(
-            encoder.signedIn(signedIn, websocketURL: "ws://h:1/v1/ws", nodes: [node]), encoding)
-        #expect(answer.session == signedIn)
-        #expect(answer.websocketURL == "ws://h:1/v1/ws")
-        #expect(answer.nodes == [node])
+        let answer = try SignInCalls.createSession.answered(signedIn, encoding)
+        signedIn.directions = Directions("ws://h:1/v1/ws", [node])
+        #expect(answer == signedIn)
 
         var view = WireSamples.conversationView
         (view.isOpen, view.isAdminsOnly, view.state.own) = (true, true, WireSamples.own)
-        #expect(
-            try HTTPAnswerDecoder.conversation(encoder.conversation(view), encoding) == view)
-        let listed = encoder.conversations(ListView(items: [view], cursor: "next"))
-        let list = try WireCodec.parse(WireConversations.self, listed, encoding)
-        #expect(try list.conversations.map(WireViews.conversation) == [view])
-        #expect(list.cursor == "next")
-        let page = WireSamples.page
-        #expect(try HTTPAnswerDecoder.page(encoder.page(page), encoding) == page)
+        #expect(try ConversationCalls.getConversation.answered(view, encoding) == view)
+        let list = ListView(items: [view], cursor: "next")
+        #expect(try ConversationCalls.listConversations.answered(list, encoding) == list)
+        #expect(try PageCalls.listEntries.answered(WireSamples.page, encoding) == WireSamples.page)
         for results in [WireSamples.results, WireSamples.noResults] {
-            let bytes = encoder.results(results)
-            #expect(try HTTPAnswerDecoder.results(bytes, encoding) == results)
+            #expect(try PageCalls.searchMessages.answered(results, encoding) == results)
         }
-        let users = try WireCodec.parse(WireUsers.self, encoder.users([user]), encoding)
-        #expect(try users.users.map(WireViews.user) == [user])
-        let sent = try WireCodec.parse(WireSent.self, encoder.sent(WireSamples.sent), encoding)
-        #expect(try WireViews.sent(sent) == WireSamples.sent)
+        let users = ListView(items: [user], cursor: nil, isPartial: true)
+        #expect(try ProfileCalls.findUsers.answered(users, encoding) == users)
+        #expect(
+            try MessageCalls.sendMessage.answered(WireSamples.sent, encoding) == WireSamples.sent)
         let presence = PresenceView(user: WireSamples.peer, state: .away, lastSeenMs: 3)
-        let all = try WireCodec.parse(WirePresenceList.self, encoder.presence([presence]), encoding)
+        let all = try WireCodec.parse(
+            WirePresenceList.self, ProfileCalls.getPresence.answer([presence], encoding), encoding)
         #expect(try all.presence.map(WireViews.presence) == [presence])
         let blob = BlobView(
             blob: WireSamples.blob, url: "/media/x", size: 0, type: "image/png",
             contentHash: [UInt8](repeating: 0xAB, count: 32))
-        let upload = try WireCodec.parse(WireUpload.self, encoder.upload(blob), encoding)
+        let upload = try WireCodec.parse(
+            WireUpload.self, MediaCalls.body(of: blob, encoding), encoding)
         #expect(BlobID(upload.blob) == blob.blob && upload.url == blob.url)
         #expect(upload.size == blob.size && upload.type == blob.type)
         #expect(upload.sha256 == String(repeating: "ab", count: 32))
@@ -143,11 +138,11 @@ struct RoundTripTests {
     func problems() {
         for code in ErrorCode.allCases {
             let error = ServiceError(code, "why", retryAfterMs: code == .rateLimited ? 5 : nil)
-            let bytes = HTTPAnswerEncoder.problem(error)
-            #expect(HTTPAnswerDecoder.problem(status: code.status, bytes) == error)
+            let bytes = ProblemCodec.encode(error)
+            #expect(ProblemCodec.decode(status: code.status, bytes) == error)
             let general = code == .staleKeyEpoch ? .conflict : code
-            #expect(HTTPAnswerDecoder.problem(status: code.status, []).code == general)
+            #expect(ProblemCodec.decode(status: code.status, []).code == general)
         }
-        #expect(HTTPAnswerDecoder.problem(status: 502, [0x3C]).code == .unavailable)
+        #expect(ProblemCodec.decode(status: 502, [0x3C]).code == .unavailable)
     }
 }

@@ -67,22 +67,26 @@ struct SearchFieldsTests {
 
     @Test("the longest text that is read fits into a URL, and more is not sent")
     func longPath() {
-        let path = HTTPBodyEncoder.searchPath(
-            SearchQuery(text: String(repeating: "é", count: 5_000)))
+        let path = self.path(
+            of:
+                SearchQuery(text: String(repeating: "é", count: 5_000)))
         #expect(path == "/v1/search?q=" + String(repeating: "%C3%A9", count: 1_024))
     }
 
+    private func path(of query: SearchQuery) -> String { PageCalls.searchMessages(query).target }
+
     @Test("a URL keeps what is asked: everything but letters, digits and -._~ as %XX")
-    func path() {
+    func escapes() {
         #expect(
-            HTTPBodyEncoder.searchPath(SearchQuery(text: "a b+c&d=é"))
+            path(of: SearchQuery(text: "a b+c&d=é"))
                 == "/v1/search?q=a%20b%2Bc%26d%3D%C3%A9")
         #expect(
-            HTTPBodyEncoder.searchPath(
-                SearchQuery(
-                    text: "", conversation: WireSamples.conversation, has: [.link, .image],
-                    sort: .relevance, limit: 7, cursor: "a/b", utcOffsetMinutes: -60))
-                == "/v1/search?q=&conversation=\(WireSamples.conversation)&has=image&has=link"
-                + "&sort=relevance&limit=7&cursor=a%2Fb&utcOffsetMinutes=-60")
+            path(
+                of:
+                    SearchQuery(
+                        text: "", conversation: WireSamples.conversation, has: [.link, .image],
+                        sort: .relevance, limit: 7, cursor: "a/b", utcOffsetMinutes: -60))
+                == "/v1/search?conversation=\(WireSamples.conversation)&has=image&has=link"
+                + "&sort=relevance&utcOffsetMinutes=-60&cursor=a%2Fb&limit=7")
     }
 }

@@ -207,11 +207,4 @@ struct SampleLinks: MediaLinks {
 }
 
 extension WireSamples {
-    /// The id of a change that names none.
-    static let newID = ClientMessageID(high: 4, low: 4)
-
-    /// Reads HTTP calls in the sample conversation.
-    static func changes(idempotencyKey: String? = nil) -> HTTPChangeDecoder {
-        HTTPChangeDecoder(conversation, idempotencyKey: idempotencyKey, Limits()) { newID }
-    }
 }

@@ -80,7 +80,7 @@ def test_the_document_has_the_calls(site: Site) -> None:
     document = document_of(site)
     assert document["servers"] == [{"url": site.url}]
     sources = "".join(
-        file.read_text() for file in ROOT.glob("Sources/FrontEnd/Gateway/Routes/*.swift")
+        file.read_text() for file in ROOT.glob("Sources/FrontEnd/WireProtocol/Calls/*.swift")
     )
     routed = {re.sub(r":(\w+)", r"{\1}", path) for path in re.findall(r'"(/v1/\S+?)"', sources)}
     assert routed == {path for path in document["paths"] if path.startswith("/v1/")}

@@ -1,7 +1,9 @@
 import ChatModel
+import Routing
 import Session
 import Simulation
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import NodeCore
@@ -12,7 +14,9 @@ import Testing
         _ version: UInt8, by person: Identity, to world: SimulatedNode
     ) -> ServiceError? {
         let identity = KnownKeys.identity(version: version)
-        return world.call { $0.ports.identities.add(identity, by: person, answer: $1) }?.error
+        return world.call {
+            $0.routes.call(EncryptionCalls.addIdentity, identity, by: person, answer: $1)
+        }?.error
     }
 
     /// For somebody who is alone in a conversation.
@@ -28,8 +32,10 @@ import Testing
     private func post(
         _ keyEpoch: KeyEpoch, in room: ConversationID, by person: Identity, to world: SimulatedNode
     ) -> ErrorCode? {
-        world.call { $0.ports.keyEpochs.begin(keyEpoch, in: room, by: person, answer: $1) }?
-            .error?.code
+        world.call {
+            $0.routes.call(EncryptionCalls.beginKeyEpoch, (room, keyEpoch), by: person, answer: $1)
+        }?
+        .error?.code
     }
 
     @Test func anAccountTakesThreeIdentitiesADayEvenAcrossARestart() throws {

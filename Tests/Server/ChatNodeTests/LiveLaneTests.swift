@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeFeatures
 import Platform
 import Session
 import Simulation
@@ -20,7 +21,7 @@ import Testing
         let (checked, overtaken) = (Box(0), Box(0))
         for cid in UInt64(1)...200 {
             let send = ChangeRequest.send(.init(text: "hi"), to: .conversation(talk), cid: cid)
-            node.ports.changes.submit(send, by: ann) { result in
+            node.changes.submit(send, by: ann) { result in
                 answered.change { $0 = result.sent?.seq ?? 0 }
             }
             for _ in 0..<cid % 7 { _ = world.scheduler.step() }

@@ -1,10 +1,12 @@
 import ChatEngine
 import ChatModel
 import FanOut
+import Routing
 import Session
 import Simulation
 import Synchronization
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import NodeCore
@@ -123,7 +125,7 @@ import Testing
         #expect(world.send("hi", to: .user(people.bob.user), by: people.ann, cid: 1) != nil)
         let watcher = people.socket(1, people.ann)
         let stranger = world.call {
-            $0.ports.presence.presence(of: [people.bob.user], for: people.ann, answer: $1)
+            $0.routes.call(ProfileCalls.getPresence, [people.bob.user], by: people.ann, answer: $1)
         }
         #expect((try? stranger?.get())?.first?.state == .offline, "who was only written to")
         #expect(world.send("hi", to: .user(people.ann.user), by: people.bob, cid: 2) != nil)
@@ -146,7 +148,7 @@ import Testing
         world.cutPower(seed: 9)
         #expect(world.boot())
         let later = world.call {
-            $0.ports.presence.presence(of: [people.bob.user], for: people.ann, answer: $1)
+            $0.routes.call(ProfileCalls.getPresence, [people.bob.user], by: people.ann, answer: $1)
         }
         let view = try #require(try? later?.get().first)
         #expect(view.state == .offline && view.lastSeenMs == seenMs)
@@ -209,8 +211,10 @@ import Testing
         }
         let hide = ProfileRequest(isLastSeenVisible: false)
         #expect(
-            (try? world.call { $0.ports.profiles.updateProfile(people.bob, hide, answer: $1) }?
-                .get()) != nil)
+            (try? world.call {
+                $0.routes.call(ProfileCalls.updateMe, hide, by: people.bob, answer: $1)
+            }?
+            .get()) != nil)
         world.pass(.seconds(1))
         #expect(people.inbox.presence(3).map(\.state) == [.offline])
         world.node?.ports.sockets.tell(.refreshPresence(isActive: false), from: bobs)
@@ -232,7 +236,7 @@ import Testing
         _ = people.socket(2, people.bob)
         let stranger = people.socket(3, people.eve)
         let seen = world.call {
-            $0.ports.presence.presence(of: [people.bob.user], for: people.eve, answer: $1)
+            $0.routes.call(ProfileCalls.getPresence, [people.bob.user], by: people.eve, answer: $1)
         }
         #expect((try? seen?.get())?.first?.state == .offline)
         #expect((try? seen?.get())?.first?.lastSeenMs == nil)
@@ -244,7 +248,7 @@ import Testing
         }
         #expect(watch?.error?.code == .notFound)
         let page = world.call {
-            $0.ports.conversations.page(pair, .newest, limit: 10, for: people.eve, answer: $1)
+            $0.conversations.page(pair, .newest, limit: 10, for: people.eve, answer: $1)
         }
         #expect(page?.error?.code == .notFound)
         world.stop()
@@ -257,17 +261,17 @@ import Testing
         _ = people.socket(1, people.ann)
         let token = try #require(world.token(for: people.ann))
         let before = world.call {
-            $0.ports.signIns.authenticate(.token(token), reading: nil, answer: $1)
+            $0.signIns.authenticate(.token(token), reading: nil, answer: $1)
         }
         #expect((try? before?.get())?.user == people.ann.user)
         let done = world.call {
-            $0.ports.signIns.signOut(people.ann, device: people.ann.device, answer: $1)
+            $0.signIns.signOut(people.ann, device: people.ann.device, answer: $1)
         }
         #expect((try? done?.get()) != nil)
         world.pass(.milliseconds(100))
         #expect(people.inbox.bodies(1).contains(.deviceRevoked(people.ann.device)))
         let after = world.call {
-            $0.ports.signIns.authenticate(.token(token), reading: nil, answer: $1)
+            $0.signIns.authenticate(.token(token), reading: nil, answer: $1)
         }
         #expect(after?.error?.code == .unauthenticated)
         world.stop()
@@ -277,14 +281,14 @@ import Testing
     func ticket() throws {
         let people = try People(seed: 7)
         let world = people.world
-        let issued = world.call { $0.ports.signIns.issueTicket(people.ann, answer: $1) }
+        let issued = world.call { $0.signIns.issueTicket(people.ann, answer: $1) }
         let ticket = try #require(try? issued?.get()).ticket
         let first = world.call {
-            $0.ports.signIns.authenticate(.ticket(ticket), reading: nil, answer: $1)
+            $0.signIns.authenticate(.ticket(ticket), reading: nil, answer: $1)
         }
         #expect((try? first?.get())?.user == people.ann.user)
         let second = world.call {
-            $0.ports.signIns.authenticate(.ticket(ticket), reading: nil, answer: $1)
+            $0.signIns.authenticate(.ticket(ticket), reading: nil, answer: $1)
         }
         #expect((try? second?.get()) == nil)
         world.stop()

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeFeatures
 import Replication
 import Session
 import Simulation
@@ -152,7 +153,7 @@ private func showing(_ blob: BlobID) -> MessageContent {
         let blob = try #require(world.call(1) { upload.finish(with: [7], answer: $1) }).get().blob
         let send = ChangeRequest.send(showing(blob), to: .user(bob.user), cid: 1)
         sent = try #require(
-            world.call(1) { $0.ports.changes.submit(send, by: ann, answer: $1) }?.sent)
+            world.call(1) { $0.changes.submit(send, by: ann, answer: $1) }?.sent)
         world.pass(seconds: 15)
         let place = MediaPlace.message(sent.conversation, sent.seq)
         let opened = world.call(3) { (node, answer: @escaping Answer<any BlobPort>) in
@@ -165,7 +166,7 @@ private func showing(_ blob: BlobID) -> MessageContent {
 
     private func erase() {
         let erase = ChangeRequest.erase(sent.seq, in: sent.conversation, cid: 2)
-        #expect(world.call(1) { $0.ports.changes.submit(erase, by: ann, answer: $1) }?.sent != nil)
+        #expect(world.call(1) { $0.changes.submit(erase, by: ann, answer: $1) }?.sent != nil)
     }
 
     /// Asks as a download does. The box gets whether the link is current behind the barrier.

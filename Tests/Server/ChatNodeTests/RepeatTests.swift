@@ -1,5 +1,6 @@
 import ChatModel
 import FanOut
+import NodeFeatures
 import Session
 import Simulation
 import Testing
@@ -97,7 +98,7 @@ import Testing
         let closed = (1...66).filter { inbox.bodies($0).contains(.closed(.rateLimited)) }
         #expect(closed == [65, 66])
 
-        let done = world.call { $0.ports.signIns.signOut(ann, device: ann.device, answer: $1) }
+        let done = world.call { $0.signIns.signOut(ann, device: ann.device, answer: $1) }
         #expect((try? done?.get()) != nil)
         let changes = world.call {
             $0.ports.sockets.changes(since: .start, after: nil, for: ann, answer: $1)

@@ -3,6 +3,7 @@ import ChatEngine
 import ChatModel
 import FanOut
 import LSMTree
+import NodeFeatures
 import Session
 import ShardStore
 import Simulation
@@ -75,7 +76,7 @@ import Testing
         let plain = try ChatQueries(node.store.tree.snapshot(), limits: Limits())
             .page(of: conversation, asker: user.user, anchor: anchor, limit: limit)
         let page = script.world.call {
-            $0.ports.conversations.page(conversation, anchor, limit: limit, for: user, answer: $1)
+            $0.conversations.page(conversation, anchor, limit: limit, for: user, answer: $1)
         }
         switch page {
         case .success(let view):

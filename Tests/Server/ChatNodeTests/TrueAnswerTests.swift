@@ -1,8 +1,11 @@
 import ChatEngine
 import ChatModel
+import NodeFeatures
+import Routing
 import Session
 import Simulation
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import ClusterControl
@@ -15,14 +18,16 @@ import Testing
         let (world, _, _) = try SimulatedNode.withAnnAndBob(seed: 1)
         var terms = Invitation.Terms()
         terms.uses = 1
-        let made = world.call { $0.ports.operators.operate(.invite(terms), by: nil, answer: $1) }
-        guard case .success(.invitation(let view))? = made else {
+        let made = world.call {
+            $0.routes.call(InvitationCalls.addInvite, terms, by: nil, answer: $1)
+        }
+        guard case .success(let view)? = made else {
             throw ServiceError.invitationOver
         }
         func enter(_ name: String) -> ServiceError? {
             var request = Registration(name)
             (request.mode, request.invite) = (.closed, "\(view.invitation.id)")
-            return world.call { $0.ports.registrations.register(request, answer: $1) }?.error
+            return world.call { $0.registrations.register(request, answer: $1) }?.error
         }
         fillDisk(of: world)
         #expect(enter("cyd") == .diskIsFull)
@@ -39,9 +44,9 @@ import Testing
             var terms = Invitation.Terms()
             terms.uses = 1
             let made = world.call {
-                $0.ports.operators.operate(.invite(terms), by: nil, answer: $1)
+                $0.routes.call(InvitationCalls.addInvite, terms, by: nil, answer: $1)
             }
-            guard case .success(.invitation(let view))? = made else {
+            guard case .success(let view)? = made else {
                 throw ServiceError.invitationOver
             }
             var request = Registration("cyd")
@@ -50,14 +55,14 @@ import Testing
         }
         let codes = Box<[ErrorCode?]>([])
         for request in requests {
-            world.node?.ports.registrations.register(request) { result in
+            world.node?.registrations.register(request) { result in
                 codes.change { $0.append(result.error?.code) }
             }
         }
         world.run { codes.value.count == 2 }
         #expect(Set(codes.value) == [nil, .noQuorum])
         for request in requests {
-            let repeated = world.call { $0.ports.registrations.register(request, answer: $1) }
+            let repeated = world.call { $0.registrations.register(request, answer: $1) }
             #expect(repeated?.error?.code == .conflict)
         }
         world.stop()
@@ -67,8 +72,10 @@ import Testing
     func together() throws {
         let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 2)
         let room = try world.group(of: [], by: ann)
-        let rename = Command.user(.updateProfile(user: ann.user, change: .init(displayName: "Anna")))
-        let addition = Command.conversation(.createDirect(conversation: room, by: ann.user, peer: bob.user))
+        let rename = Command.user(
+            .updateProfile(user: ann.user, change: .init(displayName: "Anna")))
+        let addition = Command.conversation(
+            .createDirect(conversation: room, by: ann.user, peer: bob.user))
         func propose(_ commands: [Command]) -> ErrorCode? {
             let result: Result<Void, ServiceError>? = world.call { node, answer in
                 node.shards.propose(together: commands, orRefuse: answer) { _ in
@@ -116,6 +123,8 @@ import Testing
     ) -> ServiceError? {
         let request = ProfileRequest(
             avatar: avatar, password: "another password", currentPassword: "a good password")
-        return world.call { $0.ports.profiles.updateProfile(person, request, answer: $1) }?.error
+        return world.call {
+            $0.routes.call(ProfileCalls.updateMe, request, by: person, answer: $1)
+        }?.error
     }
 }

@@ -3,6 +3,7 @@ import ChatEngine
 import ChatMedia
 import ChatModel
 import LSMTree
+import NodeFeatures
 import Session
 import ShardStore
 import Testing
@@ -32,7 +33,7 @@ import Testing
         let (away, here) = (try world.group(of: [], by: ann), try world.group(of: [], by: bob))
         func refusal() -> ServiceError? {
             world.call {
-                $0.ports.conversations.page(away, .newest, limit: 50, for: ann, answer: $1)
+                $0.conversations.page(away, .newest, limit: 50, for: ann, answer: $1)
             }?.error
         }
         world.pass(.seconds(1))

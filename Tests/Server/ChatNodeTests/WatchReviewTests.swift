@@ -1,10 +1,12 @@
 import ChatEngine
 import ChatModel
 import FanOut
+import Routing
 import Session
 import Simulation
 import Synchronization
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import NodeCore
@@ -58,7 +60,7 @@ import Testing
         settle()
         if byBlock {
             _ = world.call {
-                $0.ports.people.people(.relate(bob.user, .block(true)), by: ann, answer: $1)
+                $0.routes.call(PeopleCalls.addBlock, bob.user, by: ann, answer: $1)
             }
         } else {
             world.node?.ports.sockets.tell(

@@ -31,8 +31,9 @@ import Testing
         let commands: [Command] =
             [
                 .user(.createAccount(account)),
-                .conversation(.createGroup(
-                    NewGroup(conversation: group, creator: anna, members: [], title: "Hut"))),
+                .conversation(
+                    .createGroup(
+                        NewGroup(conversation: group, creator: anna, members: [], title: "Hut"))),
             ]
             + changes.enumerated().map { number, change in
                 let author = Author(user: anna, cid: ClientMessageID(high: 1, low: UInt64(number)))

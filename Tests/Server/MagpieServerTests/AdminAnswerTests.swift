@@ -3,6 +3,7 @@ import ChatModel
 import Foundation
 import Session
 import Testing
+import WireProtocol
 
 @testable import ChatMedia
 @testable import ChatSearch
@@ -136,7 +137,7 @@ struct AdminAnswerTests {
         _ answer: Answer, is expected: String, at place: SourceLocation = #_sourceLocation
     ) throws {
         for value in [answer, try decode(Answer.self, expected)] {
-            let text = try AdminAnswer.text(of: value)
+            let text = try OperatorJSON.text(of: value)
             #expect(try JSON(text) == JSON(expected), "\(text)", sourceLocation: place)
         }
     }
@@ -177,12 +178,9 @@ struct AdminAnswerTests {
             ErasureFindings.self,
             #"{"files":9,"bytes":"58728592","found":["log/1.log"],"failures":[]}"#)
         #expect(
-            try AdminAnswer.text(of: findings)
+            try OperatorJSON.text(of: findings)
                 == #"{"bytes":"58728592","failures":[],"files":9,"found":["log/1.log"]}"#
         )
-        try expect(
-            FirstPassword(username: "bea", password: "xhsx-hhxt-sw2h-8655"),
-            is: #"{"username":"bea","password":"xhsx-hhxt-sw2h-8655"}"#)
     }
 
     @Test("Fields that only trouble or time brings have their released names, too")

@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Platform
+import Routing
 import Secrets
 import Session
 import Synchronization
@@ -63,14 +64,15 @@ import WireProtocol
             let node = try #require(opened.withLock { $0 })
             let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
             let push = try PushWiring(ServerConfiguration(data: directory, listen: "127.0.0.1:0"))
-            push.start(
-                node.pushes, links: node.ports.sockets.links, clock: seams.clock,
-                logger: Logger(label: "test"))
             var front = GatewayConfiguration(host: "127.0.0.1", port: 0)
-            front.push = { push.port }
             front.jitsiURL = "https://meet.example.org"
             let gateway = Gateway(front, group: group, logger: Logger(label: "test"))
-            gateway.open(node.ports, NodeHost(node: node, seams: seams, gateway: gateway))
+            let host = NodeHost(node: node, seams: seams, gateway: gateway)
+            var routes = host.routes
+            push.start(
+                node.pushes, links: node.ports.sockets.links, clock: seams.clock, routes: &routes,
+                logger: Logger(label: "test"))
+            gateway.open(node.ports, routes, host)
             let (ports, port) = AsyncStream<Int>.makeStream()
             let task = Task { try await gateway.run { bound in port.yield(bound) } }
             var iterator = ports.makeAsyncIterator()
@@ -248,7 +250,7 @@ import WireProtocol
         func register(_ name: String) async throws -> SignedIn {
             let body = Registration(
                 username: name, password: "a good password", displayName: nil, deviceName: "")
-            return try await api.register(body).session
+            return try await api.send(SignInCalls.createAccount(body))
         }
         let (ann, bob) = (try await register("ann"), try await register("bob"))
         let heard = Recorder<Entry>()
@@ -278,8 +280,8 @@ import WireProtocol
 
         let restarted = try await RunningServer.start(in: folder.path)
         let later = try restarted.client()
-        let entries = try await APIClient(later, encoding).page(
-            first.conversation, .newest, limit: 200, token: bob.token
+        let entries = try await APIClient(later, encoding).send(
+            PageCalls.listEntries(first.conversation, (.newest, 200), true), token: bob.token
         ).entries
         let texts = entries.compactMap { entry -> String? in
             guard case .message(let message) = entry.body else { return nil }

@@ -1,11 +1,14 @@
 import Bytes
+import ChatEngine
 import ChatMedia
 import ChatModel
 
 /// What the chat stores: commands in the log, and entries in rows; and what nodes say about files.
 enum FuzzChat {
     static let commandSeeds =
-        (Samples.commands + [.cluster(.setMap(Samples.zonedMap)), .cluster(.setMap(Samples.spreadMap))]).map {
+        (Samples.commands + [
+            .cluster(.setMap(Samples.zonedMap)), .cluster(.setMap(Samples.spreadMap)),
+        ]).map {
             CommandBatch(stampMs: 1, [$0]).encoded()
         }
         + [CommandBatch(stampMs: 1, level: .newest, Samples.commands).encoded()]

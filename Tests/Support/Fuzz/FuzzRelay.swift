@@ -1,3 +1,4 @@
+import Bytes
 import ChatModel
 import FanOut
 import RelayLink
@@ -13,7 +14,7 @@ enum FuzzRelay {
             .unwatch(conversations: [Samples.id(5)], users: [Samples.id(1)]),
             .missesProfiles(sinceMs: 300),
         ]
-        return bodies.map { UpwardFrame(number: 7, socket: 65, $0).encoded() }
+        return bodies.map { UpwardFrame(number: 7, socket: 65, $0).packed }
     }
 
     static var downwardSeeds: [[UInt8]] {
@@ -46,7 +47,7 @@ enum FuzzRelay {
         FuzzFormats.outcome {
             let frame = try UpwardFrame(unpacking: input)
             precondition(
-                (try? UpwardFrame(unpacking: frame.encoded())) == frame,
+                (try? UpwardFrame(unpacking: frame.packed)) == frame,
                 "a frame is what it is written as")
         }
     }

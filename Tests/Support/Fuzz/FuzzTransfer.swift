@@ -42,11 +42,11 @@ enum FuzzTransfer {
             .traces(nil), .traces(ImportTraces(conversation: Samples.id(5))),
             .dismissed([Samples.id(1)]),
         ]
-        let manifest = BackupAnswer.begun(pin: 7, origin).encoded().dropFirst(2) + [0, 0, 0, 0]
+        let manifest = BackupAnswer.begun(pin: 7, origin).packed.dropFirst(2) + [0, 0, 0, 0]
         let erasures: [UInt8] = [1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0]
         let kinds: [[[UInt8]]] = [
-            backupRequests.map { $0.encoded() }, backupAnswers.map { $0.encoded() },
-            importRequests.map { $0.encoded() }, importAnswers.map { $0.encoded() },
+            backupRequests.map { $0.packed }, backupAnswers.map { $0.packed },
+            importRequests.map { $0.packed }, importAnswers.map { $0.packed },
             [Array(manifest)], [erasures],
         ]
         return kinds.enumerated().flatMap { kind, all in all.map { [UInt8(kind)] + $0 } }
@@ -55,11 +55,11 @@ enum FuzzTransfer {
     static func run(_ input: [UInt8]) -> FuzzTarget.Outcome {
         let bytes = Array(input.dropFirst())
         return switch (input.first ?? 0) % 6 {
-        case 0: check(bytes, BackupRequest.init(unpacking:)) { $0.encoded() }
-        case 1: check(bytes, BackupAnswer.init(unpacking:)) { $0.encoded() }
-        case 2: check(bytes, ImportRequest.init(unpacking:)) { $0.encoded() }
-        case 3: check(bytes, ImportAnswer.init(unpacking:)) { $0.encoded() }
-        case 4: check(bytes, BackupManifest.init(unpacking:)) { $0.encoded() }
+        case 0: check(bytes, BackupRequest.init(unpacking:)) { $0.packed }
+        case 1: check(bytes, BackupAnswer.init(unpacking:)) { $0.packed }
+        case 2: check(bytes, ImportRequest.init(unpacking:)) { $0.packed }
+        case 3: check(bytes, ImportAnswer.init(unpacking:)) { $0.packed }
+        case 4: check(bytes, BackupManifest.init(unpacking:)) { $0.packed }
         default: check(bytes, decodeErasures, encode)
         }
     }

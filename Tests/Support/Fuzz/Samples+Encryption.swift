@@ -1,3 +1,4 @@
+import ChatEngine
 package import ChatModel
 
 /// Bytes with the layouts of end-to-end encryption. Their points are on no curve and their

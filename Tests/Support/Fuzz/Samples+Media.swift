@@ -1,4 +1,5 @@
 import BlobStore
+import ChatEngine
 package import ChatMedia
 import ChatModel
 
@@ -9,7 +10,9 @@ extension Samples {
         let states: [BlobFate.State] = [.kept(sinceMs: 300), .condemned, .due([1, 300]), .deleted]
         let send = Command.message(
             in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .send(content))
-        return states.map { .blob(.setFate(id(3), BlobFate(step: 2, $0))) } + [.held(untilMs: 300, send)]
+        return states.map { .blob(.setFate(id(3), BlobFate(step: 2, $0))) } + [
+            .held(untilMs: 300, send)
+        ]
     }
 
     /// One of each frame about files.

@@ -1,3 +1,4 @@
+import ChatEngine
 import ChatModel
 
 extension Samples {
@@ -12,7 +13,8 @@ extension Samples {
         var all = people
         all += accountChanges.map { .account(id(1), $0) }
         all += serverChanges.map(PeopleCommand.server)
-        return rules.map { .conversation(.setRule(conversation: id(5), by: id(1), $0)) } + all.map(Command.people)
+        return rules.map { .conversation(.setRule(conversation: id(5), by: id(1), $0)) }
+            + all.map(Command.people)
     }
 
     static var catchingUpCommands: [PeopleCommand] {

@@ -1,3 +1,4 @@
+package import ChatEngine
 package import ChatModel
 
 /// One of each command and entry, with every optional part both ways. The golden files and the
@@ -20,7 +21,8 @@ package enum Samples {
     /// take what they point to for lost.
     package static var commands: [Command] {
         chatCommands + peopleCommands + mediaCommands + pushCommands
-            + [.conversation(.setGroupProfile(conversation: id(5), by: id(1), profile))] + keepingCommands
+            + [.conversation(.setGroupProfile(conversation: id(5), by: id(1), profile))]
+            + keepingCommands
             + encryptionCommands + [.user(.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)]))]
             + programCommands + catchingUpCommands.map(Command.people) + splitCommands
             + secondFactorCommands.map(Command.people) + threadCommands + secretCommands
@@ -50,7 +52,8 @@ package enum Samples {
         (open.isOpen, imported.replyTo, imported.isInThread) = (true, id(7), true)
         return marks.map { .markPart(conversation: id(5), user: id(1), $0) } + [
             .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .send(reply)),
-            .conversation(.setRule(conversation: id(5), by: id(1), .openPast)), .imported(id(5), .open(open)),
+            .conversation(.setRule(conversation: id(5), by: id(1), .openPast)),
+            .imported(id(5), .open(open)),
             .imported(id(5), .messages([imported])),
         ]
     }
@@ -76,7 +79,8 @@ package enum Samples {
             .addWebhook(id(5), id(1), by: id(3)), .removeWebhook(id(5), id(1), by: nil),
             .moveCursor(id(5), id(1), 300),
         ]
-        let direct = Command.conversation(.createDirect(conversation: id(5), by: id(3), peer: id(1)))
+        let direct = Command.conversation(
+            .createDirect(conversation: id(5), by: id(3), peer: id(1)))
         return commands.map(Command.program) + [direct.with(bots: [id(1)])]
     }
 
@@ -139,20 +143,24 @@ package enum Samples {
     private static let profile = GroupProfile(avatar: "", description: "hi")
 
     private static let chatCommands: [Command] = [
-        .user(.createAccount(
-            NewAccount(
-                user: id(1), name: "anna", displayName: "Anna", credential: [1, 2, 3],
-                device: id(2), deviceName: "phone"))),
+        .user(
+            .createAccount(
+                NewAccount(
+                    user: id(1), name: "anna", displayName: "Anna", credential: [1, 2, 3],
+                    device: id(2), deviceName: "phone"))),
         .user(.openDevice(user: id(1), device: id(2), name: "web")),
         .user(.revokeDevice(user: id(1), device: id(2))),
-        .user(.updateProfile(
-            user: id(1),
-            change: ProfileChange(
-                displayName: "A", avatar: "", credential: [9], isLastSeenVisible: false))),
+        .user(
+            .updateProfile(
+                user: id(1),
+                change: ProfileChange(
+                    displayName: "A", avatar: "", credential: [9], isLastSeenVisible: false))),
         .user(.updateProfile(user: id(1), change: ProfileChange())),
         .conversation(.createDirect(conversation: id(5), by: id(1), peer: id(2))),
-        .conversation(.createGroup(
-            NewGroup(conversation: id(5), creator: id(1), members: [id(2), id(3)], title: "Vögel"))),
+        .conversation(
+            .createGroup(
+                NewGroup(
+                    conversation: id(5), creator: id(1), members: [id(2), id(3)], title: "Vögel"))),
         .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .send(content)),
         .message(
             in: id(5), peer: id(2), by: Author(user: id(1), cid: id(6)),
@@ -163,33 +171,41 @@ package enum Samples {
         .conversation(.changeMembers(conversation: id(5), by: id(1), users: [id(2)], role: nil)),
         .conversation(.setTitle(conversation: id(5), by: id(1), title: "new")),
         .mark(conversation: id(5), user: id(1), delivered: 12, read: 11),
-        .feed(.touchFeed(
-            user: id(1), touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7))),
-        .feed(.touchFeed(
-            user: id(1),
-            touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, leftSeq: 6))),
-        .feed(.touchFeed(
-            user: id(1),
-            touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, isLarge: true))),
+        .feed(
+            .touchFeed(
+                user: id(1), touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7))),
+        .feed(
+            .touchFeed(
+                user: id(1),
+                touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, leftSeq: 6))),
+        .feed(
+            .touchFeed(
+                user: id(1),
+                touch: FeedTouch(conversation: id(5), change: 9, head: 8, m: 7, isLarge: true))),
         .feed(.clearWork(conversation: id(5), work: .feeds, change: 9)),
-        .blob(.registerBlob(
-            BlobRecord(
-                blob: id(3), contentHash: [UInt8](repeating: 0xAB, count: 32), uploader: id(1),
-                type: "image/png", size: 70, width: nil, height: 2))),
+        .blob(
+            .registerBlob(
+                BlobRecord(
+                    blob: id(3), contentHash: [UInt8](repeating: 0xAB, count: 32), uploader: id(1),
+                    type: "image/png", size: 70, width: nil, height: 2))),
         .user(.setLastSeen(user: id(1), atMs: 1_760_000_000_000)),
-        .cluster(.setMap(
-            ClusterMap(
-                epoch: 300,
-                nodes: [
-                    .init(number: 1, peerAddress: "a:1", url: "https://a"),
-                    .init(number: 300, peerAddress: "c:1", url: "", isLeaving: true),
-                ]))),
+        .cluster(
+            .setMap(
+                ClusterMap(
+                    epoch: 300,
+                    nodes: [
+                        .init(number: 1, peerAddress: "a:1", url: "https://a"),
+                        .init(number: 300, peerAddress: "c:1", url: "", isLeaving: true),
+                    ]))),
         .cluster(.setKey(ClusterKey(number: 300, bytes: (0...31).map { $0 }))),
-        .cluster(.setKey(
-            ClusterKey(number: 2, bytes: Array(0...31))
-                .next(Array(32...63), signsOut: false, hasSecrets: true))),
+        .cluster(
+            .setKey(
+                ClusterKey(number: 2, bytes: Array(0...31))
+                    .next(Array(32...63), signsOut: false, hasSecrets: true))),
         .user(.addDeviceSecret(user: id(1), device: id(2), hash: Array(0...15))),
-        .cluster(.setNodeSettings(NodeSettings(node: 2, rules: PeopleRules(), values: ["a": ["b", "c"]]))),
+        .cluster(
+            .setNodeSettings(
+                NodeSettings(node: 2, rules: PeopleRules(), values: ["a": ["b", "c"]]))),
         .user(.useDevice(user: id(1), device: id(2))),
         .conversation(.setRule(conversation: id(5), by: id(1), .openHistory(true))),
         .blob(.retireBlob(id(3))),

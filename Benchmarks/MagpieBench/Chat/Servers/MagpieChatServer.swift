@@ -2,6 +2,7 @@ import ChatModel
 import Foundation
 import MagpieClient
 import NIOCore
+import WireProtocol
 
 /// One node of Magpie or three. People are dealt to the nodes.
 ///
@@ -49,7 +50,9 @@ final class MagpieChatServer: ChatServer {
             var conversations: [ConversationID] = []
             for other in accounts.indices where other != person {
                 let change = ChangeRequest.createDirect(peer: accounts[other].user)
-                let view = try await api.createConversation(change, token: token)
+                let view = try await api.send(
+                    ConversationCalls.createConversation(change, nil), token: token
+                ).view
                 conversations.append(view.state.conversation)
             }
             return MagpieLink.User(token: token, conversations: conversations)
@@ -69,7 +72,8 @@ final class MagpieChatServer: ChatServer {
             let body = #"{"invite":"\#(invite.code)","displayName":"user\#(person)"}"#
             return try await pools[person % pools.count].post("/v1/guests", body)
         }
-        let members = try await api.conversation(group, token: owner).memberCount
+        let members = try await api.send(ConversationCalls.getConversation(group), token: owner)
+            .memberCount
         guard members == count else {
             throw EngineError("the group has \(members) members instead of \(count)")
         }

@@ -30,7 +30,7 @@ extension ChatQueries {
     /// So does fetching a conversation, or a stretch of its entries, from another node.
     private static var remoteCost: Int { 2_000 }
 
-    /// The next part of ``RetentionRequest/forecast(_:unexempting:cursor:)``. It includes what a
+    /// The next part of what a policy would erase. It includes what a
     /// direct conversation spares for a day, and what all have just read.
     ///
     /// - Parameter entriesMax: about so many entries are read.

@@ -2,11 +2,9 @@ package import Bytes
 
 /// A user as others see them.
 package struct UserView: Equatable, Sendable {
-    /// Who.
     package var id: UserID
     /// The name that never changes.
     package var username: String
-    /// The name shown.
     package var displayName: String
     /// A blob id as text, or empty.
     package var avatar: String
@@ -33,9 +31,7 @@ package struct UserView: Equatable, Sendable {
 
 /// A signed-in device.
 package struct DeviceView: Equatable, Sendable {
-    /// Which.
     package var id: DeviceID
-    /// Its name.
     package var name: String
     /// When it signed in.
     package var createdAtMs: Milliseconds
@@ -54,9 +50,7 @@ package struct DeviceView: Equatable, Sendable {
 
 /// A member of a conversation.
 package struct MemberView: Equatable, Sendable {
-    /// Who.
     package var user: UserID
-    /// Rights.
     package var role: Role
     /// The entry that made them a member.
     package var joinedSeq: EntrySequence
@@ -70,7 +64,6 @@ package struct MemberView: Equatable, Sendable {
 
 /// A member's cumulative marks.
 package struct MarkView: Equatable, Sendable {
-    /// Who.
     package var user: UserID
     /// Delivered up to here.
     package var delivered: EntrySequence
@@ -86,7 +79,6 @@ package struct MarkView: Equatable, Sendable {
 
 /// Somebody who has reacted to a message.
 package struct ReactorView: Equatable, Sendable {
-    /// Who.
     package var user: UserID
     /// With what, in the order in which they chose them.
     package var emoji: [String]
@@ -99,7 +91,6 @@ package struct ReactorView: Equatable, Sendable {
 
 /// What changed in a conversation, as its member sees it now.
 package struct ChangedView: Equatable, Sendable {
-    /// Which conversation.
     package var conversation: ConversationID
     /// The last seq the asker may read.
     package var head: EntrySequence
@@ -150,7 +141,6 @@ package struct ChangedView: Equatable, Sendable {
 
 /// A whole conversation, as its member sees it now.
 package struct ConversationView: Equatable, Sendable {
-    /// Direct or group.
     package var kind: ConversationKind
     /// Shown to people; empty for direct ones.
     package var title: String
@@ -214,7 +204,6 @@ package enum PageAnchor: Equatable, Sendable {
 
 /// Entries in ascending seq.
 package struct PageView: Equatable, Sendable {
-    /// Which conversation.
     package var conversation: ConversationID
     /// Ascending. Those of an ordinary page are dense.
     package var entries: [Entry]
@@ -252,7 +241,6 @@ package struct PageView: Equatable, Sendable {
 
 /// Part of a list, and where the next part starts.
 package struct ListView<Element: Equatable & Sendable>: Equatable, Sendable {
-    /// The part.
     package var items: [Element]
     /// Opaque; nil at the end.
     package var cursor: String?
@@ -301,9 +289,7 @@ package enum PresenceState: UInt8, PortableCase {
 
 /// A user's presence, as the asker may see it.
 package struct PresenceView: Equatable, PortableRecord {
-    /// Who.
     package var user: UserID
-    /// How present.
     package var state: PresenceState
     /// Last activity; nil when unknown, hidden, or online.
     package var lastSeenMs: Milliseconds?
@@ -354,16 +340,14 @@ package struct SignedIn: Equatable, Sendable {
     /// What a token with a secret begins with. Clients exchange any other as soon as they can.
     package static let tokenPrefix: String = "mgp_"
 
-    /// Who.
     package var user: UserView
-    /// Which device.
     package var device: DeviceID
-    /// The bearer token.
     package var token: String
-    /// When it ends.
     package var expiresAtMs: Milliseconds
     /// The token can only set up a second factor, until that is done.
     package var needsSecondFactor: Bool = false
+    /// Only clients have them, since the gateway adds them.
+    package var directions = Directions()
 
     package init(user: UserView, device: DeviceID, token: String, expiresAtMs: Milliseconds) {
         self.user = user
@@ -373,9 +357,32 @@ package struct SignedIn: Equatable, Sendable {
     }
 }
 
+/// A single-use way in for a browser's socket.
+package struct Ticket: Equatable, Sendable {
+    /// The secret, in Base64URL.
+    package var ticket: String
+    /// When it ends: milliseconds since 1970.
+    package var expiresAtMs: Milliseconds
+
+    package init(ticket: String, expiresAtMs: Milliseconds) {
+        self.ticket = ticket
+        self.expiresAtMs = expiresAtMs
+    }
+}
+
+/// Where a client is to connect.
+package struct Directions: Equatable, Sendable {
+    package let websocketURL: String
+    /// The nodes that are ready.
+    package let nodes: [NodeView]
+
+    package init(_ websocketURL: String = "", _ nodes: [NodeView] = []) {
+        (self.websocketURL, self.nodes) = (websocketURL, nodes)
+    }
+}
+
 /// One node, as clients see it.
 package struct NodeView: Equatable, Sendable {
-    /// Its id.
     package var id: String
     /// Its public URL; empty when it follows the request's Host.
     package var url: String

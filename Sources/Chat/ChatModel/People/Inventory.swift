@@ -1,18 +1,3 @@
-/// What an operator asks about other people's conversations: never what is said in them. The
-/// answers exist only in JSON. Accounts are named by user name or id.
-package enum InventoryRequest: Equatable, Sendable {
-    /// A ``ConversationList`` of all, or of those that an account belongs or belonged to.
-    case conversations(of: String?, Listing)
-    /// A ``ConversationFacts``.
-    case conversation(ConversationID)
-    /// A ``MemberList``.
-    case members(ConversationID, Listing)
-    /// A ``DeletionPreview``.
-    case deletion(String, erasesMessages: Bool, cursor: String?)
-    /// A ``KnownSecrets``.
-    case secrets(String)
-}
-
 /// A conversation, as operators see it.
 package struct ConversationFacts: Codable, Equatable, Sendable {
     /// What other calls take for it.

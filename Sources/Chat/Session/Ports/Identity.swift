@@ -37,16 +37,3 @@ package enum ReadScope: Equatable, Sendable {
         return .slots([conversation.slot])
     }
 }
-
-/// A single-use way in for a browser's socket.
-package struct Ticket: Equatable, Sendable {
-    /// The secret, in Base64URL.
-    package var ticket: String
-    /// When it ends: milliseconds since 1970.
-    package var expiresAtMs: Milliseconds
-
-    package init(ticket: String, expiresAtMs: Milliseconds) {
-        self.ticket = ticket
-        self.expiresAtMs = expiresAtMs
-    }
-}

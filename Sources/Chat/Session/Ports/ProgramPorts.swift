@@ -3,8 +3,7 @@ package import ChatModel
 /// What the front end needs from a node for webhooks and bots. As with ``NodePorts``, calls return
 /// at once and are answered on another thread.
 package struct ProgramPorts: Sendable {
-    /// What operators and admins do about programs.
-    package let accounts: any ProgramAccountPort
+    package let changes: any ChangePort
     /// Incoming webhooks.
     package let webhooks: any WebhookPort
     /// What bots ask beside the questions of every member.
@@ -13,25 +12,18 @@ package struct ProgramPorts: Sendable {
     package let events: any BotEventPort
 
     package init(
-        accounts: any ProgramAccountPort, webhooks: any WebhookPort, bots: any BotPort,
+        changes: any ChangePort, webhooks: any WebhookPort, bots: any BotPort,
         events: any BotEventPort
     ) {
-        (self.accounts, self.webhooks, self.bots, self.events) = (accounts, webhooks, bots, events)
+        (self.changes, self.webhooks, self.bots, self.events) = (changes, webhooks, bots, events)
     }
 }
 
-/// Makes, shows, changes and revokes webhooks and bots.
-package protocol ProgramAccountPort: Sendable {
-    /// The caller has checked that an operator asks: this account, or nil for the operator's token.
-    func operate(
-        _ request: ProgramRequest, by identity: Identity?, answer: @escaping Answer<ProgramAnswer>)
-    /// Answers an admin of the group that the request names, about its webhooks.
-    func manage(
-        _ request: ProgramRequest, by identity: Identity, answer: @escaping Answer<ProgramAnswer>)
-    /// The programs among the members of a conversation of the asker.
-    func programs(
-        in conversation: ConversationID, for identity: Identity,
-        answer: @escaping Answer<[UserView]>)
+/// Changes conversations.
+package protocol ChangePort: Sendable {
+    /// Proposes a change on the asker's behalf.
+    func submit(
+        _ request: ChangeRequest, by identity: Identity, answer: @escaping Answer<CommandResult>)
 }
 
 /// Takes the messages of webhooks.

@@ -49,13 +49,15 @@ package struct FileTransfers: Sendable {
         guard body.type.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else {
             throw ServiceError(.invalidArgument, "type: is no media type, such as image/png")
         }
-        var call = HTTPCall(
-            "POST", "/v1/media", token: token.value, contentType: WireEncoding.binary.contentType)
+        let upload = MediaCalls.uploadFile()
+        var call = HTTPCall(upload, token: token.value, .binary)
         call.upload = body
         call.isRepeatable = true
         call.timeout += .seconds(body.size / Self.copiedBytesPerSecond)
-        let answer = try await http.call(call).successfulBody()
-        return ChatFile(reference: try HTTPAnswerDecoder.upload(answer, name: name, .binary))
+        let file = try upload.decode(await http.call(call).successfulBody(), .binary)
+        return ChatFile(
+            reference: MediaReference(blob: file.blob, name: name, type: file.type, size: file.size)
+        )
     }
 
     // MARK: Downloads
@@ -120,13 +122,15 @@ package struct FileTransfers: Sendable {
 
     /// Reads the message again for a signed link, which every node accepts.
     private func link(to blob: BlobID, of message: ChatMessage) async throws -> String {
+        guard let room = ConversationID(message.conversation) else {
+            throw ServiceError(.invalidArgument, "conversation: is not a UUID")
+        }
         let call = HTTPCall(
-            "GET",
-            "/v1/conversations/\(message.conversation)/entries?around=\(message.seq)&limit=3",
-            token: token.value, contentType: WireEncoding.binary.contentType)
+            PageCalls.listEntries(room, (.around(message.seq), 3), true), token: token.value,
+            .binary)
         let page = try await http.call(call).successfulBody()
         guard
-            let link = try HTTPAnswerDecoder.link(
+            let link = try PageCalls.link(
                 to: blob, at: message.seq, inPage: page, .binary)
         else { throw ServiceError(.notFound, "file: the message does not show it any more") }
         return link

@@ -209,7 +209,7 @@ actor NodeRouter: HTTPCaller {
 extension HTTPReply {
     /// The error of a node or proxy that cannot serve now, where another node or a later try may.
     fileprivate var trouble: ServiceError? {
-        (502...504).contains(status) ? HTTPAnswerDecoder.problem(status: status, body) : nil
+        (502...504).contains(status) ? ProblemCodec.decode(status: status, body) : nil
     }
 }
 

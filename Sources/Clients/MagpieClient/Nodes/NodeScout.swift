@@ -49,8 +49,8 @@ actor NodeScout {
     }
 
     /// Opens the first socket, and keeps looking for nodes until `news` says that it has stopped.
-    func start(_ signedIn: SignedInAnswer, news: AsyncStream<News>) async {
-        list.hear(websocketURL: signedIn.websocketURL, nodes: signedIn.nodes)
+    func start(_ signedIn: SignedIn, news: AsyncStream<News>) async {
+        list.hear(websocketURL: signedIn.directions.websocketURL, nodes: signedIn.directions.nodes)
         _ = await connection.move(to: router.current)
         let wait = Task { [loop] in await loop.pause(Self.firstWait) }
         let surveys = Task {
@@ -91,8 +91,10 @@ actor NodeScout {
     }
 
     private func survey() async {
-        if let me = try? await APIClient(router, .binary).me(token: token.value) {
-            list.hear(websocketURL: me.websocketURL, nodes: me.nodes)
+        if let me = try? await APIClient(router, .binary).send(
+            ProfileCalls.getMe(), token: token.value)
+        {
+            list.hear(websocketURL: me.directions.websocketURL, nodes: me.directions.nodes)
         }
         await explore()
     }
@@ -113,10 +115,10 @@ actor NodeScout {
 
     private func examine(_ address: ServerAddress) async {
         guard await router.isReady(address) else { return }
-        let call = HTTPCall(
-            "GET", "/v1/me", token: token.value, contentType: WireEncoding.binary.contentType)
+        let me = ProfileCalls.getMe()
+        let call = HTTPCall(me, token: token.value, .binary)
         guard let reply = try? await router.ask(call, at: address, within: Self.proofTime).get(),
-            reply.status == 200, (try? HTTPAnswerDecoder.me(reply.body, .binary))?.user == user
+            reply.status == 200, (try? me.decode(reply.body, .binary))?.user.id == user
         else { return }
         list.admit(address)
         await publish()

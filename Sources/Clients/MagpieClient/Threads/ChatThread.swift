@@ -1,4 +1,5 @@
 internal import ChatModel
+internal import WireProtocol
 
 /// The replies to one message, its *root*. Any message can become a root.
 ///
@@ -76,8 +77,8 @@ public struct ChatThread: Sendable {
     }
 
     private func load(_ anchor: PageAnchor, limit: Int) async throws -> PageView {
-        try await client.api.thread(
-            seq, in: conversation, anchor, limit: limit, token: client.token)
+        try await client.api.send(
+            PageCalls.listReplies(conversation, seq, (anchor, limit)), token: client.token)
     }
 
     /// Marks the replies up to a position as read, and nothing else of the conversation. The mark
@@ -107,8 +108,8 @@ public struct ChatThread: Sendable {
     }
 
     private func change(read: EntrySequence? = nil, isFollowing: Bool? = nil) async throws {
-        try await client.api.markThread(
-            seq, in: conversation, read: read, isFollowing: isFollowing, token: client.token)
+        try await client.api.send(
+            MessageCalls.updateThread(conversation, seq, (read, isFollowing)), token: client.token)
     }
 }
 
@@ -125,10 +126,7 @@ extension ChatClient {
         of conversation: String, _ anchor: ChatPage.Anchor = .newest, limit: Int = 50
     ) async throws(ChatError) -> ChatPage {
         let room: ConversationID = try id(conversation, "conversation")
-        let view = try await call {
-            try await api.page(
-                room, PageAnchor(anchor), limit: limit, hasReplies: false, token: token)
-        }
+        let view = try await ask(PageCalls.listEntries(room, (PageAnchor(anchor), limit), false))
         return try await opened(view, of: room)
     }
 

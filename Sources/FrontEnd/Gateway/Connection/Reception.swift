@@ -4,7 +4,6 @@ import Hummingbird
 import Logging
 import NIOCore
 import Session
-import SlackAPI
 import Synchronization
 
 /// What every connection asks first: whether the node is open yet, whether there is room, and what
@@ -109,10 +108,7 @@ final class Reception: Sendable {
             return try forwarder.tunnel(to: target, for: caller.network, on: channel)
         }
         let query = Form(query: String(target.drop { $0 != "?" }.dropFirst()))
-        guard
-            let handler = configuration.slack()?.makeSocket(
-                ticket: query["ticket"] ?? "", on: channel)
-        else {
+        guard let handler = configuration.botSocket(query["ticket"] ?? "", channel) else {
             throw ServiceError(
                 .unauthenticated, "this URL is not or no longer good: call apps.connections.open")
         }

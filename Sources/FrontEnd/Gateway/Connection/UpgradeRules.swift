@@ -1,6 +1,5 @@
 import ChatModel
 import NIOHTTP1
-import SlackAPI
 import WebSocketCodec
 import WireProtocol
 
@@ -37,7 +36,7 @@ struct UpgradeRules: Sendable {
     /// `host` is what the client asked for, see ``Caller/host``.
     func decide(_ head: HTTPRequestHead, host: String?) -> UpgradeDecision {
         let path = Self.pathPart(head.uri)
-        guard path == Self.path || path == RelayFields.path || path == SlackService.socketPath
+        guard path == Self.path || path == RelayFields.path || path == SlackCalls.socketPath
         else {
             return .plain
         }
@@ -66,7 +65,7 @@ struct UpgradeRules: Sendable {
                 : .refuse(
                     ServiceError(.invalidArgument, "run the same release on relay and server"))
         }
-        if path == SlackService.socketPath {
+        if path == SlackCalls.socketPath {
             return .bot(acceptKey: WebSocketHandshake.accept(forKey: key))
         }
         let origins = head.headers["origin"]
@@ -103,7 +102,7 @@ struct UpgradeRules: Sendable {
 
     /// A quick test that lets most requests pass ``decide(_:host:)`` by.
     static func mayUpgrade(_ uri: String) -> Bool {
-        uri.hasPrefix(path) || uri == RelayFields.path || uri.hasPrefix(SlackService.socketPath)
+        uri.hasPrefix(path) || uri == RelayFields.path || uri.hasPrefix(SlackCalls.socketPath)
     }
 
     /// A request target without its query.

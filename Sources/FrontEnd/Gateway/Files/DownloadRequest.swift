@@ -3,6 +3,7 @@ import Encodings
 import NIOCore
 import NIOHTTP1
 import Session
+import WireProtocol
 
 /// What a request for a file asks for, and how it is answered: 200, 206, 304 or 416.
 struct DownloadRequest: Sendable {

@@ -71,8 +71,8 @@ struct FileAnswer: Sendable {
 
 extension FileAnswer {
     /// The answer to an upload that has succeeded.
-    init(uploaded view: BlobView, _ encoding: WireEncoding, _ links: any MediaLinks) {
-        let body = HTTPAnswerEncoder(encoding, links: links).upload(view)
+    init(uploaded view: BlobView, _ encoding: WireEncoding) {
+        let body = MediaCalls.body(of: view, encoding)
         let fields: HTTPHeaders = [
             "Content-Type": encoding.contentType, "Cache-Control": "no-store",
             "Content-Length": String(body.count),

@@ -72,7 +72,7 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     func handlerRemoved(context: ChannelHandlerContext) {
         (self.context, outlet) = (nil, nil)
-        upload.take()?.fail(Routes.brokenBody)
+        upload.take()?.fail(.brokenBody)
     }
 
     // MARK: Requests
@@ -128,7 +128,7 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
                 if bytes.readableBytes > 0 { return waiting.prepend(.part(.body(bytes))) }
             case (.part(.end), _) where ownsRequest: upload = nil
             case (.error, _) where upload != nil, (.endOfInput, _) where upload != nil:
-                upload.take()?.fail(Routes.brokenBody)
+                upload.take()?.fail(.brokenBody)
                 waiting.prepend(.endOfInput)
             case (.part(.head(let head)), .idle):
                 ownsRequest = routedCount == 0 && begin(head, hasWaited, on: context.eventLoop)
@@ -165,11 +165,10 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
         case .download(let download): downloads.serve(download, reply)
         case .upload(let request, let token, let encoding):
             guard let node = house.node else { preconditionFailure("only a node has downloads") }
-            let links = node.sockets.links
             upload = IncomingUpload(request, token: token, to: node.uploads, on: loop) { result in
                 // The node answers on the live lane, which has no time for encoding.
                 loop.execute {
-                    reply.send(result.map { FileAnswer(uploaded: $0, encoding, links) })
+                    reply.send(result.map { FileAnswer(uploaded: $0, encoding) })
                 }
             } madeRoom: { [weak self] in
                 self?.resume()

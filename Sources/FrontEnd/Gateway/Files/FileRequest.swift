@@ -24,7 +24,7 @@ enum FileRequest {
     /// Nil for a request that is the router's.
     init?(_ head: HTTPRequestHead, links: LinkCache?, uploadBytesMax: @autoclosure () -> UInt64) {
         let fields = head.headers
-        let isUpload = head.method == .POST && head.uri == Routes.uploadPath
+        let isUpload = head.method == .POST && head.uri == MediaCalls.uploadFile.operation.path
         // ``HTTPExchanges`` leaves `Connection` only in a connection's last request.
         guard isUpload || head.method == .GET && head.uri.hasPrefix(Self.downloadPrefix),
             head.version == .http1_1, !fields.contains(name: "connection"),
@@ -35,7 +35,7 @@ enum FileRequest {
             guard let request = try? UploadRequest(fields, bytesMax: uploadBytesMax()),
                 request.size != nil,
                 !MediaDisposition.isEnvelope(fields.joined("content-type") ?? ""),
-                let token = Routes.bearerToken(in: fields.joined("authorization"))
+                let token = Exchange.bearerToken(in: fields.joined("authorization"))
             else { return nil }
             let encoding = WireEncoding.forAnswer(
                 accept: fields.joined("accept"), contentType: fields.joined("content-type"))
@@ -76,9 +76,9 @@ extension UploadRequest {
     /// What the fields of `POST /v1/media` announce.
     init(_ fields: HTTPHeaders, bytesMax: UInt64) throws(ServiceError) {
         let size = fields.joined("content-length").flatMap { UInt64($0) }
-        guard (size ?? 0) <= bytesMax else { throw Routes.tooLarge(bytesMax: bytesMax) }
+        guard (size ?? 0) <= bytesMax else { throw MediaRoutes.tooLarge(bytesMax: bytesMax) }
         self.init(
             type: MediaDisposition.sanitized(fields.joined("content-type")), size: size,
-            contentHash: try Routes.contentHash(fields))
+            contentHash: try MediaRoutes.contentHash(fields))
     }
 }

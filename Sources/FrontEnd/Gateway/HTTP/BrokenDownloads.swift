@@ -1,13 +1,13 @@
 import ChatModel
 import Synchronization
+import WireProtocol
 
 /// Why the latest downloads broke off.
 ///
 /// HTTP has no way to fail after the status line but to drop the connection, and bytes that are
 /// still on their way may be lost with it. So a client names its download, and asks afterwards.
 final class BrokenDownloads: Sendable {
-    /// Chosen by the client, at random.
-    typealias ID = Identifier<BrokenDownloads>
+    typealias ID = TransferCalls.AttemptID
 
     private static let countMax = 32
 

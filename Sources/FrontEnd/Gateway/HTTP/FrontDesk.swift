@@ -107,7 +107,7 @@ struct FrontDesk: HTTPResponder {
 
     /// The request inside an envelope.
     private func opened(_ request: Request) async throws -> Request {
-        let bytes = try await Routes.body(request, upTo: reception.configuration.bodyBytesMax)
+        let bytes = try await request.wholeBody(upTo: reception.configuration.bodyBytesMax)
         guard let call = CallEnvelope(path: request.uri.path, body: bytes).call,
             let method = HTTPRequest.Method(call.method)
         else {

@@ -26,14 +26,6 @@ struct GatewayContext: RequestContext {
     func pause(_ time: TimeAmount) async {
         try? await loop.scheduleTask(in: time) {}.futureResult.get()
     }
-
-    /// An identifier in the path. What is no UUID names nothing, so it is not found.
-    func identifier<Kind>(_ name: String) throws(ServiceError) -> Identifier<Kind> {
-        guard let text = parameters.get(name), let id = Identifier<Kind>(text) else {
-            throw ServiceError(.notFound, "the path names nothing")
-        }
-        return id
-    }
 }
 
 /// Turns every error into its problem document.
@@ -47,14 +39,5 @@ struct ProblemMiddleware: RouterMiddleware {
         } catch {
             return Problem.response(Problem.serviceError(error, id: context.id, context.logger))
         }
-    }
-}
-
-/// A call that answers through a closure, awaited.
-func answer<Value: Sendable>(
-    _ call: (@escaping Answer<Value>) -> Void
-) async throws -> Value {
-    try await withCheckedThrowingContinuation { continuation in
-        call { continuation.resume(with: $0.mapError { $0 as any Error }) }
     }
 }

@@ -7,11 +7,11 @@ import WireProtocol
 
 /// Errors as clients see them over HTTP: `application/problem+json` (RFC 9457), made here only.
 enum Problem {
-    static let contentType = HTTPAnswerEncoder.problemContentType
+    static let contentType = ProblemCodec.contentType
 
     /// The body for an error, also for those who answer without Hummingbird.
     static func body(of error: ServiceError) -> ByteBuffer {
-        ByteBuffer(bytes: HTTPAnswerEncoder.problem(error))
+        ByteBuffer(bytes: ProblemCodec.encode(error))
     }
 
     /// The response for an error.

@@ -2,11 +2,12 @@ import ChatModel
 import FoundationEssentials
 import HTTPTypes
 import Session
+import WireProtocol
 
 /// The header fields of tus 1.0, https://tus.io/protocols/resumable-upload.
 enum Tus {
-    static let version = "1.0.0"
-    static let pieceType = "application/offset+octet-stream"
+    static let version = MediaCalls.tusVersion
+    static let pieceType = MediaCalls.tusPieceType
 
     static let resumable = name("Tus-Resumable")
     static let versions = name("Tus-Version")

@@ -1,38 +1,13 @@
-import ChatModel
 import WireProtocol
 
 extension OpenAPI {
-    /// The shape of a parameter, a body or an answer.
-    indirect enum Schema: Sendable {
-        case text
-        /// One of these words.
-        case choice([String])
-        /// A UUID.
-        case id
-        case flag
-        /// A 64-bit number, which is written as text.
-        case number
-        case integer(ClosedRange<Int>?)
-        case bytes
-        /// A JSON object with any members.
-        case object
-        case list(Schema)
-        case map(Schema)
-        /// A message of `magpie.proto`.
-        case message(WireSchema)
-        /// A Swift type that exists only in JSON.
-        case record(any Record.Type)
-    }
-
-    /// The type of a property of a ``Record``.
+    /// The type of a property of a record, unless that is a record itself.
     protocol Field {
-        static var schema: Schema { get }
+        static var schema: API.Schema? { get }
     }
 
-    /// A type with synthesized `Codable`. Its schema is read from its stored properties, and those
-    /// that are not optional are required.
-    protocol Record: Field, Sendable {
-        init()
+    fileprivate static func schema(of type: Any.Type) -> API.Schema? {
+        (type as? any API.Record.Type).map { .record($0) } ?? (type as? any Field.Type)?.schema
     }
 
     /// The named parts of a document: only those that its operations refer to.
@@ -44,7 +19,7 @@ extension OpenAPI {
 
         var json: JSON {
             [
-                "securitySchemes": Access.schemes, "responses": .object(responses),
+                "securitySchemes": API.Access.schemes, "responses": .object(responses),
                 "schemas": .object(schemas),
             ]
         }
@@ -56,7 +31,7 @@ extension OpenAPI {
         }
 
         /// The JSON Schema. Messages and records become components, with all that they refer to.
-        mutating func json(of schema: Schema) -> JSON {
+        mutating func json(of schema: API.Schema) -> JSON {
             switch schema {
             case .text: return ["type": "string"]
             case .choice(let words):
@@ -90,13 +65,13 @@ extension OpenAPI {
             return name
         }
 
-        private mutating func add(_ record: any Record.Type) -> String {
+        private mutating func add(_ record: any API.Record.Type) -> String {
             var properties: [String: JSON] = [:]
             var required: [JSON] = []
             for case (let label?, let value) in Mirror(reflecting: record.init()).children {
-                let field = type(of: value) as? any Field.Type
+                let field = OpenAPI.schema(of: type(of: value))
                 assert(field != nil, "the type of \(label) needs a conformance to OpenAPI.Field")
-                properties[label] = field.map { json(of: $0.schema) }
+                properties[label] = field.map { json(of: $0) }
                 if Mirror(reflecting: value).displayStyle != .optional {
                     required.append(.string(label))
                 }
@@ -111,41 +86,26 @@ extension OpenAPI {
     }
 }
 
-extension OpenAPI.Record {
-    static var schema: OpenAPI.Schema { .record(Self.self) }
-}
-
 extension String: OpenAPI.Field {
-    static var schema: OpenAPI.Schema { .text }
+    static var schema: API.Schema? { .text }
 }
 
 extension Int: OpenAPI.Field {
-    static var schema: OpenAPI.Schema { .integer(nil) }
+    static var schema: API.Schema? { .integer(nil) }
 }
 
 extension Bool: OpenAPI.Field {
-    static var schema: OpenAPI.Schema { .flag }
+    static var schema: API.Schema? { .flag }
 }
 
-extension Optional: OpenAPI.Field where Wrapped: OpenAPI.Field {
-    static var schema: OpenAPI.Schema { Wrapped.schema }
+extension Optional: OpenAPI.Field {
+    static var schema: API.Schema? { OpenAPI.schema(of: Wrapped.self) }
 }
 
-extension Array: OpenAPI.Field where Element: OpenAPI.Field {
-    static var schema: OpenAPI.Schema { .list(Element.schema) }
+extension Array: OpenAPI.Field {
+    static var schema: API.Schema? { OpenAPI.schema(of: Element.self).map { .list($0) } }
 }
 
-extension Dictionary: OpenAPI.Field where Key == String, Value: OpenAPI.Field {
-    static var schema: OpenAPI.Schema { .map(Value.schema) }
+extension Dictionary: OpenAPI.Field where Key == String {
+    static var schema: API.Schema? { OpenAPI.schema(of: Value.self).map { .map($0) } }
 }
-
-extension ConversationFacts: OpenAPI.Record {}
-extension ConversationList: OpenAPI.Record {}
-extension DeletionPreview: OpenAPI.Record {}
-extension KnownBot: OpenAPI.Record {}
-extension KnownSecrets: OpenAPI.Record {}
-extension KnownWebhook: OpenAPI.Record {}
-extension MemberFacts: OpenAPI.Record {}
-extension MemberList: OpenAPI.Record {}
-extension ProviderSession: OpenAPI.Record {}
-extension RetentionForecast: OpenAPI.Record {}

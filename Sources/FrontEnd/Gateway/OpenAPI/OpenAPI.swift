@@ -1,7 +1,7 @@
-import HTTPTypes
 import Synchronization
+import WireProtocol
 
-/// The description of the HTTP calls in OpenAPI 3.1. `Routes+Calls.swift` shows the notation.
+/// The description of the HTTP calls in OpenAPI 3.1. Each ``Endpoint`` has its own.
 enum OpenAPI {
     /// `/openapi.json`. It is written when somebody first asks, since most servers are never asked.
     final class Document: Sendable {
@@ -16,10 +16,10 @@ enum OpenAPI {
             with the protobuf encoding of these calls.
             """
 
-        private let operations: [Operation]
+        private let operations: [API.Operation]
         private let parts = Mutex<Parts?>(nil)
 
-        init(_ operations: [Operation]) { self.operations = operations }
+        init(_ operations: [API.Operation]) { self.operations = operations }
 
         /// The document for a client that reaches this server at a URL.
         func text(server: String) -> String {
@@ -42,8 +42,10 @@ enum OpenAPI {
             var components = Components()
             var paths: [String: [String: JSON]] = [:]
             for operation in operations {
+                guard let id = operation.id else { continue }
                 let method = operation.method.rawValue.lowercased()
-                paths[operation.path, default: [:]][method] = operation.json(&components)
+                paths[operation.template, default: [:]][method] = operation.json(
+                    id: id, &components)
             }
             return (.object(paths.mapValues { JSON.object($0) }), components.json)
         }

@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import Session
+import WireProtocol
 
 /// Writes what a bot is told as Slack would.
 struct EventWriter: Sendable {
@@ -38,7 +39,7 @@ struct EventWriter: Sendable {
 
     private func command(_ name: String, _ call: BotMessage, _ delivery: BotDelivery) -> Fields {
         let channel = delivery.event.channel
-        let url = objects.baseURL + SlackService.responsePath + (delivery.permit ?? "")
+        let url = objects.baseURL + SlackCalls.respond(delivery.permit ?? "").target
         return [
             "command": name, "text": objects.text(of: call),
             "user_id": SlackID.user(call.author.id), "user_name": call.author.username,

@@ -2,6 +2,7 @@ import ChatModel
 import ChatText
 import Secrets
 import Session
+import WireProtocol
 
 /// `chat.*`, `reactions.*` and `files.*`: the methods that change messages.
 extension Methods {
@@ -78,7 +79,7 @@ extension Methods {
         let blob = try await answer { node.uploads.createUpload(request, by: bot, answer: $0) }.blob
         let permit = bots.permit(toUpload: blob, by: bot)
         return [
-            "upload_url": objects.baseURL + SlackService.uploadPath + permit,
+            "upload_url": objects.baseURL + SlackCalls.upload(permit).target,
             "file_id": SlackID.file(blob, name: name),
         ]
     }
@@ -171,7 +172,7 @@ extension Methods {
         _ change: MessageChange, in channel: BotChannel, cid: ClientMessageID? = nil
     ) async throws -> Sent {
         let request = MessageRequest(channel.target, cid: cid ?? service.newCID(), change)
-        switch try await answer({ node.changes.submit(.message(request), by: bot, answer: $0) }) {
+        switch try await answer({ changes.submit(.message(request), by: bot, answer: $0) }) {
         case .sent(let sent): return sent
         case .refused(let error): throw error
         case .done, .conversation: throw ServiceError.otherAnswer
@@ -185,9 +186,7 @@ extension Methods {
         let stamp = try arguments.messageStamp("ts")
         guard try await place(of: stamp, in: channel) != nil else { throw Self.noMessage }
         let seq = stamp.seq
-        let page = try await answer {
-            node.conversations.page(channel.id, .after(seq - 1), limit: 1, for: bot, answer: $0)
-        }
+        let page = try await call(PageCalls.listEntries, (channel.id, (.after(seq - 1), 1), true))
         guard let entry = page.entries.first, entry.seq == seq,
             case .message(let message) = entry.body, !message.isErased
         else { throw Self.noMessage }

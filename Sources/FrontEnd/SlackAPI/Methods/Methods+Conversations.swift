@@ -1,5 +1,6 @@
 import ChatModel
 import Session
+import WireProtocol
 
 /// `conversations.*`. A bot sees only those that it is a member of.
 extension Methods {
@@ -39,10 +40,8 @@ extension Methods {
                 "members": Set([bot.user, peer]).sorted().map(SlackID.user)
             ])
         }
-        let list = try await answer {
-            node.conversations.members(
-                of: channel.id, for: bot, cursor: listing.cursor, limit: listing.limit, answer: $0)
-        }
+        let list = try await call(
+            ConversationCalls.listMembers, (channel.id, listing.cursor, listing.limit))
         return continuation(list.cursor).with(["members": list.items.map { SlackID.user($0.user) }])
     }
 
@@ -86,7 +85,7 @@ extension Methods {
     func joinGroup() async throws -> Fields {
         let name = SlackID.channel(in: try arguments.required("channel"))
         guard case .conversation(let id) = name else { return try await opened(channel(name)) }
-        _ = try await answer { node.people.people(.join(id), by: bot, answer: $0) }
+        _ = try await call(PeopleCalls.joinGroup, id)
         return shown(try await ServiceError.step(hasChanged: true) { try await channel(name) })
     }
 
@@ -94,7 +93,7 @@ extension Methods {
     private func opened(_ channel: BotChannel) async throws -> Fields {
         if case .user(let peer) = channel.target {
             let made = try await answer {
-                node.changes.submit(.createDirect(peer: peer), by: bot, answer: $0)
+                changes.submit(.createDirect(peer: peer), by: bot, answer: $0)
             }
             if case .refused(let error) = made { throw error }
         }

@@ -1,5 +1,7 @@
 import ChatModel
+import Routing
 import Session
+import WireProtocol
 
 /// The methods of Slack's Web API, for one call of one bot.
 struct Methods: Sendable {
@@ -41,6 +43,14 @@ struct Methods: Sendable {
 
     var node: NodePorts { service.node }
     var bots: any BotPort { service.programs.bots }
+    var changes: any ChangePort { service.programs.changes }
+
+    /// Makes a call of Magpie's own API as the bot.
+    func call<Input, Output>(_ endpoint: Endpoint<Input, Output>, _ input: Input) async throws
+        -> Output
+    {
+        try await service.routes.call(endpoint, input, by: bot)
+    }
 
     /// The conversation that an argument names.
     func channel(_ name: String = "channel") async throws -> BotChannel {
@@ -58,8 +68,9 @@ struct Methods: Sendable {
     }
 
     func user(_ id: UserID) async throws -> UserView {
-        guard let user = try await answer({ node.profiles.users([id], for: bot, answer: $0) }).first
-        else { throw SlackError("user_not_found", "there is no such user") }
+        guard let user = try await call(ProfileCalls.findUsers, .ids([id])).items.first else {
+            throw SlackError("user_not_found", "there is no such user")
+        }
         return user
     }
 
@@ -83,7 +94,7 @@ struct Methods: Sendable {
         let ticket = try await answer {
             service.programs.events.issueTicket(for: bot, baseURL: base, answer: $0)
         }
-        return ["url": "ws\(base.dropFirst(4))\(SlackService.socketPath)?ticket=\(ticket)"]
+        return ["url": "ws\(base.dropFirst(4))\(SlackCalls.socketPath)?ticket=\(ticket)"]
     }
 
     private func showUser() async throws -> Fields {
@@ -93,7 +104,7 @@ struct Methods: Sendable {
 
     private func showBot() async throws -> Fields {
         let ids = [arguments["bot"].map(SlackID.user(in:)) ?? bot.user].compactMap { $0 }
-        let found = try await answer { node.profiles.users(ids, for: bot, answer: $0) }
+        let found = try await call(ProfileCalls.findUsers, .ids(ids)).items
         guard let program = found.first, program.isBot else {
             throw SlackError("bot_not_found", "there is no such bot")
         }
@@ -101,10 +112,7 @@ struct Methods: Sendable {
     }
 
     private func listUsers() async throws -> Fields {
-        let found = try await answer {
-            node.people.people(.findUsers(arguments.listing), by: bot, answer: $0)
-        }
-        guard case .users(let list) = found else { throw ServiceError.otherAnswer }
+        let list = try await call(ProfileCalls.findUsers, .matching(arguments.listing))
         if list.isPartial { throw ServiceError.shardIsDown }
         return continuation(list.cursor).with(["members": list.items.map(objects.user)])
     }

@@ -6,12 +6,27 @@ protocol WireList {
     var omittedList: String? { get }
 }
 
-extension HTTPAnswerEncoder {
+/// A list that comes in pages.
+protocol WireListPage: SwiftProtobuf.Message {
+    var cursor: String { get set }
+    var partial: Bool { get set }
+}
+
+extension WireListPage {
+    /// A list that lies in one shard is whole or refused, so its message has no such field.
+    var partial: Bool {
+        get { false }
+        set {}
+    }
+}
+
+extension WireCodec {
     /// The bytes of an answer. In JSON its main list is written even when it is empty, so that a
     /// program can loop over it without asking.
-    func encode(_ message: some SwiftProtobuf.Message) -> [UInt8] {
-        let bytes = WireCodec.encode(message, encoding)
-        guard encoding == .json, let name = (message as? any WireList)?.omittedList else {
+    @_optimize(none)
+    static func encode(answer: some SwiftProtobuf.Message, _ encoding: WireEncoding) -> [UInt8] {
+        let bytes = encode(answer, encoding)
+        guard encoding == .json, let name = (answer as? any WireList)?.omittedList else {
             return bytes
         }
         let comma = bytes.count > "{}".utf8.count ? "," : ""

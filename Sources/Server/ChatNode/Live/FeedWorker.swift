@@ -170,8 +170,9 @@ final class FeedWorker: @unchecked Sendable {
                 mailbox?.putCompletion(finished)
                 return
             }
-            let clear = Command.feed(.clearWork(
-                conversation: conversation, work: .feeds, change: work.change))
+            let clear = Command.feed(
+                .clearWork(
+                    conversation: conversation, work: .feeds, change: work.change))
             shards.propose(clear) { result in
                 let isClear = if case .success = result { true } else { false }
                 mailbox?.putCompletion(

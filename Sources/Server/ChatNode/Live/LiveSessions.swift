@@ -2,17 +2,20 @@ import ChatEngine
 import ChatModel
 import FanOut
 import NodeCore
+import NodeFeatures
 import Replication
+import Routing
 import Session
 import ShardStore
 import Synchronization
+import WireProtocol
 
 /// The way from live sessions to ``Switchboard``: attaching, resuming, watching, typing and
 /// presence.
 ///
 /// The switchboard belongs to the live lane, so each call ends as a job there. What a session hears
 /// therefore has one order with the entries of the log.
-final class LiveSessions: PresencePort {
+final class LiveSessions: Feature {
     private let shards: Shards
     private let store: ShardStore
     private let switchboard: Switchboard
@@ -129,8 +132,14 @@ final class LiveSessions: PresencePort {
 
     // MARK: Presence
 
+    func addRoutes(to routes: inout FeatureRoutes) {
+        routes.table.on(ProfileCalls.getPresence, reading: .all) { [self] in
+            presence(of: $0.input, for: $0.identity, answer: $1)
+        }
+    }
+
     /// Presence of users; those who are no contacts of the asker show as offline.
-    func presence(
+    private func presence(
         of users: [UserID], for identity: Identity, answer: @escaping Answer<[PresenceView]>
     ) {
         let user = identity.user

@@ -1,3 +1,4 @@
+import Bytes
 import ChatEngine
 import ChatModel
 import LSMTree

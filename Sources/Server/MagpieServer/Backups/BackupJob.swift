@@ -1,4 +1,5 @@
 package import Backup
+import Bytes
 package import ChatModel
 import Platform
 

@@ -3,14 +3,15 @@ import ChatModel
 import ChatNode
 import ClusterControl
 import Foundation
-import Gateway
 import Logging
 import NIOCore
 import NodeCore
 import PeerLink
 import Platform
+import Routing
 import Secrets
 import Synchronization
+import WireProtocol
 
 /// Makes a node's invitations, and answers the machines that come with them.
 ///
@@ -51,20 +52,21 @@ struct Doorkeeper: Sendable {
 
     // MARK: Operators
 
-    func administer(_ request: JoiningRequest) async throws -> AdminAnswer {
-        switch request {
-        case .state: return .json(status(reports.clusterMap.invitations))
-        case .listen(let peer, let url):
+    func addRoutes(to routes: inout Routes) {
+        routes.onAsync(ClusterCalls.joining) { _ in status(reports.clusterMap.invitations) }
+        routes.onAsync(ClusterCalls.listen) { call in
+            let (peer, url) = call.input
             do {
                 try await listen(at: NodeAddress(peer: peer), url: url)
             } catch let error as ConfigurationError {
                 throw ServiceError(.invalidArgument, "\(error)")
             }
-        case .invite(let lifeMs, let node):
-            return .json(status([try await invite(lifeMs: lifeMs, replacing: node)]))
-        case .revoke(let name): try await answer { admissions.revoke(name, answer: $0) }
         }
-        return .json(AdminAnswer.Done())
+        routes.onAsync(ClusterCalls.inviteNode) { call in
+            let (lifeMs, lost) = call.input
+            return status([try await invite(lifeMs: lifeMs, replacing: lost)])
+        }
+        routes.on(ClusterCalls.revokeNodeInvite) { admissions.revoke($0.input, answer: $1) }
     }
 
     private func status(_ invitations: [NodeInvitation]) -> JoiningStatus {

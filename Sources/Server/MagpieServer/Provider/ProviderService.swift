@@ -6,7 +6,7 @@ import NIOCore
 import NodeCore
 import NodeFeatures
 import Outbound
-import Synchronization
+import Routing
 
 /// Wires up sign-in by OpenID Connect. Without an issuer it connects to nobody, and only signs out
 /// those whom an earlier provider let in.
@@ -17,7 +17,6 @@ final class ProviderService: Sendable {
     private let seams: NodeSeams
     private let group: any EventLoopGroup
     private let logger: Logger
-    private let started = Mutex<SignInFlow?>(nil)
 
     /// Throws when the operator's files cannot be used.
     init(
@@ -49,13 +48,14 @@ final class ProviderService: Sendable {
         trouble = ProviderTrouble(logger: logger, clock: seams.clock)
     }
 
-    /// Nil without an issuer, and before the start.
-    var flow: SignInFlow? { started.withLock { $0 } }
+    /// What people call the provider; nil without an issuer.
+    var name: String? { settings.issuer.isEmpty ? nil : settings.name }
 
     /// Cancel the task and await it before the node closes.
-    func start(for accounts: ProviderAccounts, secrets: ClusterSecrets, nodes: SettingsExchange)
-        -> Task<Void, Never>
-    {
+    func start(
+        for accounts: ProviderAccounts, secrets: ClusterSecrets, nodes: SettingsExchange,
+        routes: inout Routes
+    ) -> Task<Void, Never> {
         let http = settings.issuer.isEmpty ? nil : OutboundClient(connections, group: group)
         let client = http.map { ProviderClient(settings, http: $0, clock: seams.clock) }
         let flow = client.map {
@@ -63,7 +63,7 @@ final class ProviderService: Sendable {
                 client: $0, accounts: accounts, secrets: secrets, seams: seams, group: group,
                 limits: RedemptionLimits(factor: nodes.rules.rateFactor), trouble: trouble)
         }
-        started.withLock { $0 = flow }
+        SignInFlow.addRoutes(of: flow, to: &routes)
         let checker = GrantChecker(
             client: client, checkMs: settings.checkMs, accounts: accounts,
             peers: { ProviderPeers(nodes.rules.others, isComplete: nodes.isComplete) },

@@ -1,18 +1,18 @@
 import ChatModel
 import Foundation
-import Gateway
 import NIOCore
 import NodeCore
 import NodeFeatures
 import Platform
 import Secrets
+import WireProtocol
 
 /// The authorization code flow with PKCE, without cookies and without memory.
 ///
 /// The page keeps the PKCE verifier, and the provider's code is redeemed only in the last step,
 /// when the page shows it. So a code is worthless in any other browser, and the provider sees to it
 /// that it works once.
-struct SignInFlow: SignInProvider {
+struct SignInFlow: Sendable {
     private static let codeBytesMax = 4_096
     /// A sign-in that cannot be checked lasts as long as four checks, and at most this.
     private static let uncheckedMinutes: Milliseconds = 55
@@ -31,11 +31,12 @@ struct SignInFlow: SignInProvider {
     let limits: RedemptionLimits
     let trouble: ProviderTrouble
 
-    var name: String { settings.name }
+    private var name: String { settings.name }
     private var settings: ProviderSettings { client.settings }
     private var key: [UInt8] { secrets.secret(for: "provider") }
     private var nowMs: Milliseconds { seams.clock.wallMilliseconds() }
 
+    /// The URL of the provider's page, which sends the browser back to `callback`.
     func start(challenge: String, callback: String) async throws -> String {
         guard Base64URL.decode(challenge)?.count == SHA256.byteCount else {
             throw ServiceError(.invalidArgument, "challenge: expected a SHA-256 in Base64URL")
@@ -55,17 +56,17 @@ struct SignInFlow: SignInProvider {
         }
     }
 
-    /// The state, a dot, and the provider's code in Base64URL.
-    func code(from parameter: (String) -> String?) throws -> String {
-        guard let state = parameter("state"), SignInState.open(state, key: key, nowMs: nowMs) != nil
+    /// The code for our page: the state, a dot, and the provider's code in Base64URL.
+    func code(from given: ProviderReturn) throws -> String {
+        guard let state = given.state, SignInState.open(state, key: key, nowMs: nowMs) != nil
         else { throw Self.foreign }
         // RFC 9207.
-        guard parameter("iss") ?? settings.issuer == settings.issuer else {
+        guard given.issuer ?? settings.issuer == settings.issuer else {
             throw ServiceError(.unauthenticated, "another provider has answered: start again")
         }
-        guard let code = parameter("code") else {
+        guard let code = given.code else {
             // Anybody can write this parameter, so it gets no room for a message.
-            let error = (parameter("error") ?? "").prefix { $0.isASCII && $0.isLetter || $0 == "_" }
+            let error = (given.error ?? "").prefix { $0.isASCII && $0.isLetter || $0 == "_" }
             throw ServiceError(
                 .permissionDenied,
                 "\(name) did not sign you in (\(error.prefix(40))): try again or ask the operator")
@@ -73,6 +74,7 @@ struct SignInFlow: SignInProvider {
         return state + "." + Base64URL.encode(Array(code.utf8))
     }
 
+    /// Signs in whoever the code in a JSON body stands for. `network` is the asker's, or empty.
     func signIn(body bytes: [UInt8], network: String) async throws -> SignedIn {
         guard let body = try? JSONDecoder().decode(ProviderSession.self, from: Data(bytes)),
             (43...128).contains(body.verifier.utf8.count)

@@ -1,38 +1,15 @@
 import ChatModel
-import Gateway
 import Logging
 import NodeFeatures
 import Platform
-import Session
-import Synchronization
+import Routing
 import WebPush
+import WireProtocol
 
 /// Joins the node, which knows whom to push, with the sender and with the calls of clients.
-final class PushWiring: Sendable {
-    private struct Port: PushPort {
-        let pushes: Pushes
-        let sender: WebPushSender
-
-        var publicKey: String { sender.publicKey }
-
-        func check(_ subscription: PushSubscription) throws(ServiceError) {
-            try sender.check(subscription)
-        }
-
-        func set(
-            _ subscription: PushSubscription?, of identity: Identity, answer: @escaping Answer<Void>
-        ) {
-            pushes.setSubscription(subscription, of: identity, answer: answer)
-        }
-
-        func test(_ identity: Identity, answer: @escaping Answer<Void>) {
-            pushes.testPush(to: identity, answer: answer)
-        }
-    }
-
+struct PushWiring: Sendable {
     /// Nil when push is off.
     private let options: WebPushSender.Options?
-    private let started = Mutex<Port?>(nil)
 
     /// Throws when the operator's file cannot be used.
     init(_ configuration: ServerConfiguration) throws(ConfigurationError) {
@@ -48,14 +25,29 @@ final class PushWiring: Sendable {
         }
     }
 
-    /// Nil when push is off, and before the start.
-    var port: (any PushPort)? { started.withLock { $0 } }
-
-    func start(_ pushes: Pushes, links: any MediaLinks, clock: any Clock, logger: Logger) {
-        guard let options else { return }
+    /// Begins to push, and handles ``PushCalls``.
+    func start(
+        _ pushes: Pushes, links: any MediaLinks, clock: any Clock, routes: inout Routes,
+        logger: Logger
+    ) {
+        guard let options else {
+            return routes.refuse(
+                [
+                    PushCalls.getPushKey.operation, PushCalls.subscribeToPush.operation,
+                    PushCalls.unsubscribeFromPush.operation, PushCalls.testPush.operation,
+                ], with: ServiceError(.notFound, "this server sends no pushes"))
+        }
         let sender = WebPushSender(
             options, secret: pushes.secret, links: links, clock: clock, logger: logger)
         pushes.start(through: sender)
-        started.withLock { $0 = Port(pushes: pushes, sender: sender) }
+        routes.onAsync(PushCalls.getPushKey) { _ in sender.publicKey }
+        routes.onAsync(PushCalls.subscribeToPush) { call in
+            try sender.check(call.input)
+            try await answer { pushes.setSubscription(call.input, of: call.identity, answer: $0) }
+        }
+        routes.on(PushCalls.unsubscribeFromPush) {
+            pushes.setSubscription(nil, of: $0.identity, answer: $1)
+        }
+        routes.on(PushCalls.testPush) { pushes.testPush(to: $0.identity, answer: $1) }
     }
 }

@@ -25,7 +25,7 @@ package struct DiskAdmission: Sendable {
     /// A command that may read a corrupt table is refused too: once committed, it could not be
     /// applied, and the node would have to stop. Only a single node runs with such a table.
     func refusal(of command: Command, _ terms: CommandTerms) -> ServiceError? {
-if isOverCorruption(command, terms) {
+        if isOverCorruption(command, terms) {
             return ServiceError(
                 .readOnly, "what this changes is in a damaged table: see the server's log",
                 retryAfterMs: Self.fullRetryMs)

@@ -290,18 +290,24 @@ package final class Shards: Sendable {
     /// on all nodes.
     package func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
         let terms = command.terms
-guard !isAlone, terms.effect == .revocation else { return submit(command, terms, answer: answer) }
-submit(command, terms) { [self] result in
+        guard !isAlone, terms.effect == .revocation else {
+            return submit(command, terms, answer: answer)
+        }
+        submit(command, terms) { [self] result in
             guard case .success = result else { return answer(result) }
             afterLeases { [live] in live.runCompletion { answer(result) } }
         }
     }
 
-    private func submit(_ command: Command, _ terms: CommandTerms, answer: @escaping Answer<CommandResult>) {
-if let refusal = refusal(of: command, terms) { return refuse(answer, refusal) }
+    private func submit(
+        _ command: Command, _ terms: CommandTerms, answer: @escaping Answer<CommandResult>
+    ) {
+        if let refusal = refusal(of: command, terms) { return refuse(answer, refusal) }
         let bytes = CommandCodec.encode(command)
         let isTaken =
-            if let slot = terms.partitions.first { store.submit(bytes, for: slot, waiter: ChatWaiter(answer)) } else { store.submit(bytes, to: ShardMap.meta, waiter: ChatWaiter(answer)) }
+            if let slot = terms.partitions.first {
+                store.submit(bytes, for: slot, waiter: ChatWaiter(answer))
+            } else { store.submit(bytes, to: ShardMap.meta, waiter: ChatWaiter(answer)) }
         if !isTaken { refuse(answer, .overloaded) }
     }
 
@@ -325,7 +331,7 @@ if let refusal = refusal(of: command, terms) { return refuse(answer, refusal) }
         _ next: @escaping @Sendable () -> Void
     ) {
         for command in commands.dropFirst() {
-            if let refusal = refusal(of: command) { return refuse(answer, refusal) }
+            if let refusal = refusal(of: command, command.terms) { return refuse(answer, refusal) }
         }
         guard !isAlone, commands.contains(where: { $0.terms.effect == .revocation }) else {
             return submit(inTurn: commands[...], orRefuse: answer, next)
@@ -348,7 +354,7 @@ if let refusal = refusal(of: command, terms) { return refuse(answer, refusal) }
         _ next: @escaping @Sendable () -> Void
     ) {
         guard let first = commands.first else { return next() }
-        submit(first) { [self] result in
+        submit(first, first.terms) { [self] result in
             switch result {
             case .failure(let error), .success(.refused(let error)): answer(.failure(error))
             case .success: submit(inTurn: commands.dropFirst(), orRefuse: afterChange(answer), next)
@@ -395,8 +401,9 @@ if let refusal = refusal(of: command, terms) { return refuse(answer, refusal) }
 
     /// Why this node does not take a command to the log now; nil if it does.
     private func refusal(of command: Command, _ terms: CommandTerms) -> ServiceError? {
-if terms.level == .newest, level < .newest { return .olderNodes }
-        return outsiderRefusal ?? disk.refusal(of: command, terms) ?? (isStopping ? .overloaded : nil)
+        if terms.level == .newest, level < .newest { return .olderNodes }
+        return outsiderRefusal ?? disk.refusal(of: command, terms)
+            ?? (isStopping ? .overloaded : nil)
     }
 
     /// A node without replicas refuses at once. Otherwise its callers would wait for a timeout.

@@ -1,3 +1,4 @@
+import Bytes
 package import ChatEngine
 package import ChatModel
 import RaftCore

@@ -1,4 +1,4 @@
-import ChatEngine
+package import ChatEngine
 package import ChatModel
 package import Platform
 import Secrets
@@ -44,8 +44,10 @@ package final class ClusterSecrets: Sendable {
     package var parting: Command { nextKey(signsOut: false) }
 
     private func nextKey(signsOut: Bool) -> Command {
-        .cluster(.setKey(
-            shards.key.present.next(
-                random.bytes(32), signsOut: signsOut, hasSecrets: shards.level.keepsDeviceSecrets)))
+        .cluster(
+            .setKey(
+                shards.key.present.next(
+                    random.bytes(32), signsOut: signsOut,
+                    hasSecrets: shards.level.keepsDeviceSecrets)))
     }
 }

@@ -27,7 +27,7 @@ package final class AccountChanges: Sendable {
     /// due, so the answer tells whether they are done.
     func dismiss(
         _ user: UserID, by dismissal: AccountChange, wasOperator: Bool = false,
-        answer: @escaping Answer<PeopleAnswer>
+        answer: @escaping Answer<Completion>
     ) {
         let dismissed: Answer<Void> = unlessRefused(answer) { [self] in
             doChores(of: user, wasOperator: wasOperator) {

@@ -1,66 +1,108 @@
 package import ChatEngine
 package import ChatModel
 package import NodeCore
+import Routing
 import Session
+import WireProtocol
 
 /// Shows users' profiles, and lets people change or delete their own accounts.
-package final class Profiles: ProfilePort {
+package final class Profiles: Feature {
     private let shards: Shards
     private let names: Names
     private let passwords: Passwords
+    private let signIns: SignIns
     private let accounts: AccountChanges
     private let attachments: Attachments
     private let quotas: Quotas
     private let limits: Limits
+    private let offersEncryption: Bool
 
     package init(
-        shards: Shards, names: Names, passwords: Passwords, accounts: AccountChanges,
-        attachments: Attachments, quotas: Quotas, limits: Limits
+        shards: Shards, names: Names, passwords: Passwords, signIns: SignIns,
+        accounts: AccountChanges, attachments: Attachments, quotas: Quotas, limits: Limits,
+        offersEncryption: Bool
     ) {
         self.shards = shards
         self.names = names
         self.passwords = passwords
+        self.signIns = signIns
         self.accounts = accounts
         self.attachments = attachments
         self.quotas = quotas
         self.limits = limits
+        self.offersEncryption = offersEncryption
     }
 
-    /// The users of these ids that exist, in the order asked.
-    func users(
-        _ ids: [UserID], for identity: Identity, answer: @escaping Answer<[UserView]>
-    ) {
-        shards.read(.slots(ids.map(\.slot)), by: identity, answer) { queries in
-            try queries.prefetch(ids) { try queries.user($0, asker: identity.user) }
-            return try ids.compactMap { try queries.user($0, asker: identity.user) }
+    /// Handles ``ProfileCalls``, but for presence.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.table.on(ProfileCalls.getMe, me)
+        routes.table.on(ProfileCalls.updateMe, update)
+        routes.read(ProfileCalls.getAccount) { [quotas] in
+            try $1.wholeAccount($0.user, quotas.media)
+        }
+        routes.table.on(ProfileCalls.deleteMe, reading: .all, deleteAccount)
+        routes.read(ProfileCalls.findUsers, scope: scope, find)
+        routes.read(ProfileCalls.getUser, scope: ReadScope.of) {
+            try $1.user($0.input, asker: $0.user).or(
+                ServiceError(.notFound, "there is no such user"))
         }
     }
 
-    /// The user of a name, or none.
-    func user(
-        named name: String, for identity: Identity, answer: @escaping Answer<[UserView]>
-    ) {
-        let ids = names.users(name)
-        shards.read(.slots(ids.map(\.slot)), by: identity, answer) { queries in
-            try ids.compactMap { try queries.user($0, asker: identity.user, isSought: true) }
-                .filter { !$0.isDeleted }
+    private func scope(of selector: ProfileCalls.UserSelector) -> ReadScope {
+        // Any shard may have a name.
+        if case .ids(let ids) = selector { .slots(ids.map(\.slot)) } else { .all }
+    }
+
+    private func find(_ call: Call<ProfileCalls.UserSelector>, _ queries: Queries) throws
+        -> ListView<UserView>
+    {
+        let asker = call.user
+        let found: [UserView]
+        switch call.input {
+        case .matching(let listing):
+            try queries.refuseConfined(asker)
+            return try queries.users(listing, asker: asker, names)
+        case .named(let name):
+            found = try names.users(name)
+                .compactMap { try queries.user($0, asker: asker, isSought: true) }.filter {
+                    !$0.isDeleted
+                }
+        case .ids(let ids):
+            try queries.prefetch(ids) { try queries.user($0, asker: asker) }
+            found = try ids.compactMap { try queries.user($0, asker: asker) }
+        }
+        return ListView(items: found, cursor: nil)
+    }
+
+    /// Clients make this call to find a node that works. So what their files take is counted
+    /// without a read barrier, and without the shards that are down.
+    private func me(_ call: Call<Void>, answer: @escaping Answer<ProfileCalls.Me>) {
+        let (user, device) = (call.user, call.identity.device)
+        shards.read(.of(user), by: call.identity, orRefuse: answer) {
+            try $0.user(user, asker: user).or(
+                ServiceError(.unauthenticated, "this account is gone"))
+        } then: { [self] view in
+            shards.readAdmitted(.any, for: .user(user), answer) { [self] in
+                ProfileCalls.Me(
+                    user: view, device: device, usage: try $0.usage(of: user, under: quotas.media),
+                    offersEncryption: offersEncryption)
+            }
         }
     }
 
-    /// What the asker's files take. Clients ask `/v1/me` to find a node that works, so that call
-    /// passes no read barrier here, and leaves out the shards that are down.
-    func usage(of identity: Identity, answer: @escaping Answer<Usage>) {
-        shards.readAdmitted(.any, for: .user(identity.user), answer) { [quotas] in
-            try $0.usage(of: identity.user, under: quotas.media)
+    private func update(_ call: Call<ProfileRequest>, answer: @escaping Answer<(UserView, Int?)>) {
+        let finish: @Sendable (Int?) -> Void = { [self] others in
+            updateProfile(call.identity, call.input) { answer($0.map { ($0, others) }) }
         }
+        if call.input.password == nil { return finish(nil) }
+        signIns.devices(call.identity, answer: unlessRefused(answer) { finish($0.count - 1) })
     }
 
     /// Changes the asker's profile. A new password needs the current one, and signs the other
     /// devices out.
-    func updateProfile(
+    private func updateProfile(
         _ identity: Identity, _ request: ProfileRequest, answer: @escaping Answer<UserView>
     ) {
-        if identity.isProgram, request.password != nil { return shards.refuse(answer, .onlyPeople) }
         if let objection = limits.objection(toDisplayName: request.displayName ?? "")
             ?? request.password.flatMap(Names.objection(toPassword:))
         {
@@ -162,11 +204,11 @@ package final class Profiles: ProfilePort {
     }
 
     /// Deletes the asker's account, if the password is theirs.
-    func deleteAccount(
-        _ identity: Identity, password: String, erasesMessages: Bool,
-        answer: @escaping Answer<PeopleAnswer>
+    private func deleteAccount(
+        _ call: Call<(password: String, erasesMessages: Bool)>, answer: @escaping Answer<Completion>
     ) {
-        let user = identity.user
+        let (identity, user, (password, erasesMessages)) = (call.identity, call.user, call.input)
+        if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
         shards.read(.slots([user.slot]), by: identity, orRefuse: answer) { queries in
             // A server must not lose its last operator by accident.
             if try queries.account(user).isOperator {

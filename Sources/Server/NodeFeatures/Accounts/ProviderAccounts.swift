@@ -77,7 +77,8 @@ package final class ProviderAccounts: Sendable {
         guard request.grant.token.isEmpty else {
             return shards.propose(withGrant, orRefuse: answer) { _ in next(true) }
         }
-        shards.propose(.user(.openDevice(user: user, device: device, name: name)), orRefuse: answer) {
+        shards.propose(.user(.openDevice(user: user, device: device, name: name)), orRefuse: answer)
+        {
             [self] _ in
             shards.read(.any, for: .node, orRefuse: afterChange(answer)) {
                 try $0.grant(of: user).map(isUsable) == true

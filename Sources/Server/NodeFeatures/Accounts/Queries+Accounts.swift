@@ -32,11 +32,11 @@ extension Queries {
     }
 
     /// An account as its owner and operators see it.
-    func accountAnswer(_ user: UserID, _ quota: MediaQuota) throws -> PeopleAnswer {
+    func wholeAccount(_ user: UserID, _ quota: MediaQuota) throws -> AccountView {
         guard var view = try accountView(user) else { throw ServiceError.noUser }
         view.usage = try usage(of: user, under: quota)
-        if view.account.isOperator { view.openReports = try openReportCount() }
-        return .account(view)
+        if view.isOperator { view.openReports = try openReportCount() }
+        return view
     }
 
     /// How much of the quota a user's files take.

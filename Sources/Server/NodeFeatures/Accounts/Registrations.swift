@@ -1,12 +1,14 @@
 import Bytes
 package import ChatEngine
-import ChatModel
+package import ChatModel
 package import NodeCore
 package import Platform
+import Routing
 import Session
+import WireProtocol
 
 /// Makes new accounts and guests, and checks the invitations that let them in.
-package final class Registrations: RegistrationPort {
+package final class Registrations: Feature {
     private static let notInvited = ServiceError(
         .permissionDenied, ServiceError.invitationOver.detail)
 
@@ -35,8 +37,18 @@ package final class Registrations: RegistrationPort {
 
     private var limits: Limits { rules.facts.limits }
 
+    /// Handles the calls of ``SignInCalls`` that are about new accounts.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.table.on(SignInCalls.createAccount) { [self] in register($0.input, answer: $1) }
+        routes.table.on(SignInCalls.createGuest) { [self] in register($0.input, answer: $1) }
+        routes.table.on(SignInCalls.getRegistration) { [self] in
+            state(from: $0.request?.network, answer: $1)
+        }
+        routes.table.on(SignInCalls.checkUsername) { [self] in checkName(of: $0.input, answer: $1) }
+    }
+
     /// Makes an account and signs its first device in.
-    func register(_ request: Registration, answer: @escaping Answer<SignedIn>) {
+    package func register(_ request: Registration, answer: @escaping Answer<SignedIn>) {
         let name =
             request.isGuest
             ? "guest-" + Hex.encode(random.bytes(6)) : UserName.fold(request.username)
@@ -63,7 +75,8 @@ package final class Registrations: RegistrationPort {
                     Command.people(.server(.useInvitation($0.id, by: user)))
                 }
                 let make: Command =
-                    account == Account() ? .user(.createAccount(new)) : .people(.admit(new, account))
+                    account == Account()
+                    ? .user(.createAccount(new)) : .people(.admit(new, account))
                 // Somebody else may have taken the last use since it was read.
                 let refused: Answer<SignedIn> = { result in
                     answer(result.mapError { $0 == .invitationOver ? Self.notInvited : $0 })
@@ -77,7 +90,8 @@ package final class Registrations: RegistrationPort {
     }
 
     /// A node that is still catching up may lack the accounts, so it does not call itself empty.
-    func state(from network: String?, answer: @escaping Answer<RegistrationState>) {
+    /// The answer needs no majority. An operator has no network.
+    package func state(from network: String?, answer: @escaping Answer<RegistrationState>) {
         shards.read(.any, for: network.map(Asker.network) ?? .node, answer) { [shards] queries in
             var state = RegistrationState()
             state.isEmpty = try shards.isCaughtUp && !queries.hasAccounts()
@@ -87,24 +101,10 @@ package final class Registrations: RegistrationPort {
     }
 
     /// Refuses as ``register(_:answer:)`` would for the invitation or the user name.
-    func checkName(of request: Registration, answer: @escaping Answer<Void>) {
+    private func checkName(of request: Registration, answer: @escaping Answer<Void>) {
         let name = UserName.fold(request.username)
         shards.read(.all, for: .network(request.network), answer) { [self] in
             _ = try vet(request, name, $0)
-        }
-    }
-
-    /// An invitation that works, for a stranger who knows its code.
-    func invitation(
-        _ id: InvitationID, from network: String, answer: @escaping Answer<InvitationView>
-    ) {
-        let nowMs = shards.wallMs
-        shards.read(.all, for: .network(network), answer) { queries in
-            guard var view = try queries.validInvitation(id, nowMs: nowMs) else {
-                throw ServiceError.invitationOver
-            }
-            view.group = try view.invitation.terms.conversation.map(queries.preview)
-            return view
         }
     }
 
@@ -179,8 +179,7 @@ package final class Registrations: RegistrationPort {
         let commands: [Command] = [
             .people(.account(user, .takeOver(credential: passwords.credential(request.password)))),
             .user(
-                .openDevice(
-                    user: user, device: device, name: limits.shownName(request.deviceName))),
+                .openDevice(user: user, device: device, name: limits.shownName(request.deviceName))),
             .user(.updateProfile(user: user, change: ProfileChange(displayName: name))),
         ]
         shards.propose(inTurn: commands, orRefuse: answer) { [self] in

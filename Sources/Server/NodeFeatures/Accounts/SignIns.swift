@@ -2,11 +2,13 @@ package import ChatEngine
 package import ChatModel
 package import NodeCore
 package import Platform
+import Routing
 package import Session
 import ShardStore
+import WireProtocol
 
 /// Signs devices in and out, and checks their tokens and tickets.
-package final class SignIns: SignInPort {
+package final class SignIns: Authenticator, Feature {
     private static let noMatch = ServiceError(
         .unauthenticated, "user name and password do not match")
     private static let notGood = ServiceError(
@@ -33,6 +35,22 @@ package final class SignIns: SignInPort {
     }
 
     private var limits: Limits { rules.facts.limits }
+
+    /// Handles the calls of ``SignInCalls`` that are about sessions and devices.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.table.on(SignInCalls.createSession) { [self] in signIn($0.input, answer: $1) }
+        routes.table.on(SignInCalls.refreshSession) { [self] in
+            refresh($0.identity, token: $0.request?.token ?? "", answer: $1)
+        }
+        routes.table.on(SignInCalls.deleteSession) { [self] in
+            signOut($0.identity, device: $0.identity.device, answer: $1)
+        }
+        routes.table.on(SignInCalls.deleteDevice) { [self] in
+            signOut($0.identity, device: $0.input, answer: $1)
+        }
+        routes.table.on(SignInCalls.listDevices) { [self] in devices($0.identity, answer: $1) }
+        routes.table.on(SignInCalls.createTicket) { [self] in issueTicket($0.identity, answer: $1) }
+    }
 
     /// Checks a password, and a code if the account has a second factor, and signs a new device in.
     package func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>) {
@@ -154,6 +172,11 @@ package final class SignIns: SignInPort {
         authenticate(.token(token), reading: .slots([]), isForSetUp: true, answer: answer)
     }
 
+    /// Whether the asker's account has an operator's rights.
+    package func isOperator(_ identity: Identity, answer: @escaping Answer<Bool>) {
+        shards.read(.all, by: identity, answer) { try $0.account(identity.user).isOperator }
+    }
+
     private func authenticate(
         _ proof: AuthProof, reading scope: ReadScope?, isForSetUp: Bool,
         answer: @escaping Answer<Identity>
@@ -260,8 +283,9 @@ package final class SignIns: SignInPort {
             seal(nil, user, device, under: tokens, answer: answer)
         }
         let hash = tokens.hash(of: secret)
-        shards.propose(.user(.addDeviceSecret(user: user, device: device, hash: hash)), orRefuse: refused)
-        {
+        shards.propose(
+            .user(.addDeviceSecret(user: user, device: device, hash: hash)), orRefuse: refused
+        ) {
             [self] _ in seal(secret, user, device, under: tokens, answer: answer)
         }
     }

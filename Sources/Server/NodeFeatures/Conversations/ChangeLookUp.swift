@@ -178,14 +178,16 @@ package final class ChangeLookUp: Sendable {
                 conversation: mark.conversation, user: user, delivered: mark.delivered ?? 0,
                 read: mark.read ?? 0)
         case .createDirect(let peer):
-            return .conversation(.createDirect(
-                conversation: found.pair ?? names.newPair(user, peer), by: user, peer: peer))
+            return .conversation(
+                .createDirect(
+                    conversation: found.pair ?? names.newPair(user, peer), by: user, peer: peer))
         case .createGroup(let members, let title, let cid):
             let cid = cid ?? ClientMessageID(hash: random.bytes(16))
-            return .conversation(.createGroup(
-                NewGroup(
-                    conversation: Names.group(user, cid), creator: user,
-                    members: members.filter { $0 != user }, title: title)))
+            return .conversation(
+                .createGroup(
+                    NewGroup(
+                        conversation: Names.group(user, cid), creator: user,
+                        members: members.filter { $0 != user }, title: title)))
         case .setTitle(let conversation, let title):
             return .conversation(.setTitle(conversation: conversation, by: user, title: title))
         case .setGroupProfile(let conversation, let change):
@@ -199,8 +201,9 @@ package final class ChangeLookUp: Sendable {
         case .changeMember(let group, let member, let role?) where found.hasIdentity:
             return .encryption(.addMember(group, by: user, user: member, role))
         case .changeMember(let conversation, let member, let role):
-            return .conversation(.changeMembers(
-                conversation: conversation, by: user, users: [member], role: role))
+            return .conversation(
+                .changeMembers(
+                    conversation: conversation, by: user, users: [member], role: role))
         }
     }
 

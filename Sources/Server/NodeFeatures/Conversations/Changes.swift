@@ -133,7 +133,9 @@ package final class Changes: ChangePort {
         _ blobs: [BlobID], _ next: @escaping @Sendable (ServiceError?) -> Void
     ) {
         let refused: Answer<Void> = { if case .failure(let error) = $0 { next(error) } }
-        shards.propose(inTurn: blobs.map(Command.retireBlob), orRefuse: refused) { next(nil) }
+        shards.propose(inTurn: blobs.map { Command.blob(.retireBlob($0)) }, orRefuse: refused) {
+            next(nil)
+        }
     }
 
     /// Runs the look-up, and repeats it behind a read barrier if it has compared identities that no

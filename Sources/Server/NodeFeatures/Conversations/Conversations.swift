@@ -1,15 +1,113 @@
 import ChatEngine
 package import ChatModel
 package import NodeCore
+import Routing
 package import Session
+import WireProtocol
 
-/// Answers a user's questions about their conversations. A conversation that the asker may not see
-/// is not found.
-package final class Conversations: ConversationPort {
+/// A user's conversations. One that the asker may not see is not found.
+package final class Conversations: Feature {
     private let shards: Shards
 
     package init(shards: Shards) {
         self.shards = shards
+    }
+
+    /// Handles the calls that read conversations, and those about the asker's own place in them.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.read(ConversationCalls.listConversations) { call, queries in
+            let (haveLeft, cursor, limit) = call.input
+            return try queries.conversations(
+                of: call.user, cursor: cursor, limit: limit, haveLeft: haveLeft)
+        }
+        routes.table.on(ConversationCalls.getConversation, reading: .conversation) { [self] in
+            conversation($0.input, for: $0.identity, answer: $1)
+        }
+        routes.read(ConversationCalls.listMembers, scope: { .of($0.0) }) { call, queries in
+            let (id, cursor, limit) = call.input
+            return try queries.members(of: id, asker: call.user, cursor: cursor, limit: limit).or(
+                .noConversation)
+        }
+        routes.read(ConversationCalls.listMarks, scope: { .of($0.0) }) { call, queries in
+            let (id, cursor, limit) = call.input
+            return try queries.marks(of: id, asker: call.user, cursor: cursor, limit: limit).or(
+                .noConversation)
+        }
+        routes.read(PageCalls.listReactions, scope: { .of($0.0) }) { call, queries in
+            let (id, seq, part) = call.input
+            return try queries.reactors(
+                to: seq, in: id, asker: call.user, cursor: part.cursor, limit: part.limit
+            ).or(ServiceError(.notFound, "no such message"))
+        }
+        routes.plan(ConversationCalls.updateMine, setOwn)
+        routes.plan(ConversationCalls.deleteConversation, onlyPeople: true, delete)
+        addPageRoutes(to: &routes.table)
+    }
+
+    private func addPageRoutes(to routes: inout Routes) {
+        routes.on(PageCalls.listEntries, reading: .conversation) { [self] call, answer in
+            let (id, (anchor, limit), hasReplies) = call.input
+            let (asker, answer) = (call.identity, fitting(answer, anchor))
+            if hasReplies { return page(id, anchor, limit: limit, for: asker, answer: answer) }
+            page(id, part: .withoutReplies(anchor), limit: limit, for: asker, answer: answer)
+        }
+        routes.on(PageCalls.listUnreadThreads, reading: .conversation) { [self] call, answer in
+            page(
+                call.input, part: .unreadThreads, limit: Limits().pageDefault, for: call.identity,
+                answer: fitting(answer, .newest))
+        }
+        routes.on(PageCalls.listReplies, reading: .conversation) { [self] call, answer in
+            let (id, seq, (anchor, limit)) = call.input
+            page(
+                id, part: .thread(seq, anchor), limit: limit, for: call.identity,
+                answer: fitting(answer, anchor))
+        }
+        routes.on(PageCalls.listMentions, reading: .conversation) { [self] call, answer in
+            let (id, (given, areUnread), limit) = call.input
+            let anchor = given == .newest ? nil : given
+            page(
+                id, part: .mentions(anchor, areUnread: areUnread), limit: limit, for: call.identity,
+                answer: fitting(answer, anchor ?? .after(0)))
+        }
+    }
+
+    /// Cuts a page that is too large for an answer. It keeps the entries at `anchor`.
+    private func fitting(_ answer: @escaping Answer<PageView>, _ anchor: PageAnchor) -> Answer<
+        PageView
+    > {
+        { answer($0.map { $0.cut(toBytes: Limits.pageBytesMax, anchor: anchor) }) }
+    }
+
+    private func setOwn(_ call: Call<(ConversationID, OwnSettings)>, _ queries: Queries) throws
+        -> Plan<(ConversationID, OwnSettings)>
+    {
+        let ((conversation, change), user) = (call.input, call.user)
+        // Apply would refuse the draft too, but by then its text would be in the log.
+        if change.draft?.isEmpty == false, try queries.isEncrypted(conversation) {
+            let isMember = try queries.isMember(user, of: conversation)
+            throw isMember ? ServiceError.onlyEncrypted : ServiceError.noConversation
+        }
+        return .change([.setOwn(conversation, user, change)]) {
+            (conversation, try $0.ownSettings(of: user, in: conversation) ?? OwnSettings())
+        }
+    }
+
+    /// A repeat is answered as the first request was.
+    private func delete(_ call: Call<ConversationID>, _ queries: Queries) throws -> Plan<Void> {
+        let (id, user) = (call.input, call.user)
+        let view = try queries.conversation(id, asker: user).or(.noConversation)
+        if view.state.isDeleted { return .answer(()) }
+        if view.kind == .direct {
+            let peer = try view.members.first { $0.user != user }.flatMap {
+                try queries.user($0.user)
+            }
+            guard peer?.isDeleted == true else {
+                throw ServiceError(
+                    .permissionDenied,
+                    "a direct conversation is deleted only once the other account is; archive it")
+            }
+        }
+        return .change([.delete(id, by: user)])
     }
 
     /// One conversation of the asker.
@@ -24,44 +122,6 @@ package final class Conversations: ConversationPort {
         }
     }
 
-    /// The asker's conversations, or the groups that they left; the one with the newest message
-    /// first.
-    package func conversations(
-        for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,
-        answer: @escaping Answer<ListView<ConversationView>>
-    ) {
-        shards.read(.all, by: identity, answer) { queries in
-            try queries.conversations(
-                of: identity.user, cursor: cursor, limit: limit, haveLeft: haveLeft)
-        }
-    }
-
-    /// Members of a conversation of the asker.
-    package func members(
-        of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
-        answer: @escaping Answer<ListView<MemberView>>
-    ) {
-        shards.read(.slots([id.slot]), by: identity, answer) { queries in
-            let members = try queries.members(
-                of: id, asker: identity.user, cursor: cursor, limit: limit)
-            guard let members else { throw ServiceError.noConversation }
-            return members
-        }
-    }
-
-    /// Marks in a conversation of the asker.
-    package func marks(
-        of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
-        answer: @escaping Answer<ListView<MarkView>>
-    ) {
-        shards.read(.slots([id.slot]), by: identity, answer) { queries in
-            let marks = try queries.marks(
-                of: id, asker: identity.user, cursor: cursor, limit: limit)
-            guard let marks else { throw ServiceError.noConversation }
-            return marks
-        }
-    }
-
     /// Entries of a conversation of the asker.
     package func page(
         _ id: ConversationID, _ anchor: PageAnchor, limit: Int, for identity: Identity,
@@ -72,19 +132,6 @@ package final class Conversations: ConversationPort {
                 of: id, asker: identity.user, anchor: anchor, limit: limit)
             guard let page else { throw ServiceError.noConversation }
             return page
-        }
-    }
-
-    /// Those who have reacted to a message that the asker may read.
-    package func reactors(
-        to seq: EntrySequence, in id: ConversationID, for identity: Identity, cursor: String?,
-        limit: Int, answer: @escaping Answer<ListView<ReactorView>>
-    ) {
-        shards.read(.slots([id.slot]), by: identity, answer) { queries in
-            let list = try queries.reactors(
-                to: seq, in: id, asker: identity.user, cursor: cursor, limit: limit)
-            guard let list else { throw ServiceError(.notFound, "no such message") }
-            return list
         }
     }
 

@@ -3,9 +3,11 @@ package import ChatModel
 package import ChatSearch
 package import NodeCore
 import Replication
+import Routing
 import SearchIndex
 package import Session
 import ShardStore
+import WireProtocol
 
 /// Searches the indexes of this node and its sources for messages that the asker may read now.
 ///
@@ -14,7 +16,7 @@ import ShardStore
 ///
 /// The rows that rights and entries come from are newer than the index that is searched. So nothing
 /// is shown that may not be read any more, and nothing counted.
-package final class Searches: SearchPort {
+package final class Searches: Feature {
     /// A search begins again at most so often because an index was thrown away under it.
     private static let repeatsMax = 3
 
@@ -38,6 +40,15 @@ package final class Searches: SearchPort {
         self.names = names
         self.work = work
         self.lanes = lanes
+    }
+
+    /// Handles the search over HTTP.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        let endpoint = PageCalls.searchMessages
+        let barrier = ReadBarrier.of(endpoint.request) { .search($0.text, in: $0.conversation) }
+        routes.table.on(endpoint, reading: barrier) { [self] in
+            search($0.input, for: $0.identity, answer: $1)
+        }
     }
 
     /// Messages that the asker may read now and that are as asked.

@@ -1,12 +1,14 @@
 import ChatEngine
 import ChatModel
 package import NodeCore
+import Routing
 import Secrets
 import Session
+import WireProtocol
 
 /// Takes and gives people's identities and key backups.
-package final class Identities: IdentityPort {
-    let isOffered: Bool
+package final class Identities: Feature {
+    private let isOffered: Bool
     private let shards: Shards
     private let rules: RulesInForce
 
@@ -16,8 +18,24 @@ package final class Identities: IdentityPort {
         self.isOffered = isOffered
     }
 
-    func add(_ new: OwnIdentity, by identity: Identity, answer: @escaping Answer<Bool>) {
-        let user = identity.user
+    /// Handles the calls of ``EncryptionCalls`` that are about identities.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.table.on(EncryptionCalls.addIdentity, add)
+        routes.read(EncryptionCalls.listOwnIdentities, scope: { .slots([]) }) {
+            try $1.identities(of: $0.user)
+        }
+        routes.read(EncryptionCalls.listIdentities, scope: { .slots($0.map(\.slot)) }) {
+            call, queries in
+            try queries.prefetch(call.input) { try queries.user($0, asker: call.user) }
+            return try call.input.compactMap { user in
+                guard try queries.user(user, asker: call.user) != nil else { return nil }
+                return try queries.identity(of: user).map { UserIdentity(user: user, identity: $0) }
+            }
+        }
+    }
+
+    private func add(_ call: Call<OwnIdentity>, answer: @escaping Answer<Bool>) {
+        let (new, identity, user) = (call.input, call.identity, call.user)
         shards.read(.slots([user.slot]), by: identity, orRefuse: answer) { [self] queries in
             try Self.checkFormat(of: new)
             guard try queries.isNew(new, of: user) else { return false }
@@ -37,24 +55,6 @@ package final class Identities: IdentityPort {
         if stored.version == 1 { return answer(.success(isNew)) }
         shards.afterLeases { [shards] in
             shards.later(after: KeyEpochLeases.wait) { answer(.success(isNew)) }
-        }
-    }
-
-    func ownIdentities(of identity: Identity, answer: @escaping Answer<[OwnIdentity]>) {
-        shards.read(.slots([identity.user.slot]), by: identity, answer) {
-            try $0.identities(of: identity.user)
-        }
-    }
-
-    func identities(
-        of users: [UserID], for identity: Identity, answer: @escaping Answer<[UserIdentity]>
-    ) {
-        shards.read(.slots(users.map(\.slot)), by: identity, answer) { queries in
-            try queries.prefetch(users) { try queries.user($0, asker: identity.user) }
-            return try users.compactMap { user in
-                guard try queries.user(user, asker: identity.user) != nil else { return nil }
-                return try queries.identity(of: user).map { UserIdentity(user: user, identity: $0) }
-            }
         }
     }
 

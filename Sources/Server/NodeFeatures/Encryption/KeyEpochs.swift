@@ -1,14 +1,16 @@
 import ChatEngine
 import ChatModel
 package import NodeCore
+import Routing
 import Secrets
 import Session
+import WireProtocol
 
 /// Takes and gives the key epochs of encrypted conversations.
 ///
 /// Points and signatures are checked on a read lane, at the asker's expense, so that the apply lane
 /// does no cryptography.
-package final class KeyEpochs: KeyEpochPort {
+package final class KeyEpochs: Feature {
     private let shards: Shards
     private let quotas: Quotas
     private let isOffered: Bool
@@ -19,11 +21,23 @@ package final class KeyEpochs: KeyEpochPort {
         self.isOffered = isOffered
     }
 
-    func begin(
-        _ keyEpoch: KeyEpoch, in conversation: ConversationID, by identity: Identity,
-        answer: @escaping Answer<UInt32?>
-    ) {
-        let user = identity.user
+    /// Handles the calls of ``EncryptionCalls`` that are about a conversation's keys.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        // The members' identities are confirmed once the body is here, however slow it is.
+        routes.table.on(EncryptionCalls.beginKeyEpoch, reading: .own, begin)
+        routes.table.on(EncryptionCalls.shareKeys, reading: .conversation, share)
+        routes.read(EncryptionCalls.listKeyEpochs, scope: { .of($0.0) }) { call, queries in
+            let (id, after) = call.input
+            return try queries.keyEpochs(
+                of: id, asker: call.user, after: UInt32(clamping: after ?? 0)
+            )
+            .or(.noConversation)
+        }
+    }
+
+    private func begin(_ call: Call<(ConversationID, KeyEpoch)>, answer: @escaping Answer<UInt32?>)
+    {
+        let ((conversation, keyEpoch), identity, user) = (call.input, call.identity, call.user)
         if let refusal = refusal(toWriter: user) { return shards.refuse(answer, refusal) }
         // The members' identities may lie in any shard.
         shards.read(.all, by: identity, orRefuse: answer) {
@@ -51,22 +65,8 @@ package final class KeyEpochs: KeyEpochPort {
         }
     }
 
-    func keyEpochs(
-        of conversation: ConversationID, after: UInt32, for identity: Identity,
-        answer: @escaping Answer<KeyEpochPage>
-    ) {
-        shards.read(.slots([conversation.slot]), by: identity, answer) { queries in
-            let page = try queries.keyEpochs(of: conversation, asker: identity.user, after: after)
-            guard let page else { throw ServiceError.noConversation }
-            return page
-        }
-    }
-
-    func share(
-        _ shared: SharedKeys, in conversation: ConversationID, by identity: Identity,
-        answer: @escaping Answer<Void>
-    ) {
-        let user = identity.user
+    private func share(_ call: Call<(ConversationID, SharedKeys)>, answer: @escaping Answer<Void>) {
+        let ((conversation, shared), identity, user) = (call.input, call.identity, call.user)
         if let refusal = refusal(toWriter: user) { return shards.refuse(answer, refusal) }
         let scope = ReadScope.slots([conversation.slot, shared.user.slot])
         shards.read(scope, by: identity, orRefuse: answer) { queries -> SharedKeys in

@@ -37,7 +37,10 @@ package final class Attachments: Sendable {
 
     /// Makes a command that apply refuses if it comes too long after its look-up began.
     func withDeadline(_ command: Command, since start: LookUpStart) -> Command {
-        let sinceMs = start.times.dropFirst(Int(command.terms.partitions.first.map(shards.shard) ?? ShardMap.meta)).first ?? 0
+        let sinceMs =
+            start.times.dropFirst(
+                Int(command.terms.partitions.first.map(shards.shard) ?? ShardMap.meta)
+            ).first ?? 0
         return .held(untilMs: sinceMs + holdMs, command)
     }
 

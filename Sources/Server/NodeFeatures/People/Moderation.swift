@@ -1,35 +1,66 @@
-import ChatEngine
+package import ChatEngine
 import ChatModel
-import NodeCore
+package import NodeCore
+package import Platform
+import Routing
+import Session
+import WireProtocol
 
-/// Plans what operators do about reports, and in other people's groups.
-struct Moderation: Sendable {
+/// Takes users' reports, and does what operators ask about them and in other people's groups.
+package struct Moderation: Feature {
     private static let noReport = ServiceError(.notFound, "no open report has this id")
 
     private let shards: Shards
+    private let names: Names
+    private let quotas: Quotas
+    private let random: any RandomSource
 
-    init(shards: Shards) { self.shards = shards }
+    package init(shards: Shards, names: Names, quotas: Quotas, random: any RandomSource) {
+        (self.shards, self.names, self.quotas, self.random) = (shards, names, quotas, random)
+    }
 
-    func show(_ id: ReportID, _ queries: Queries) throws -> Plan {
-        guard let report = try queries.reportView(id) else { throw Self.noReport }
-        return .answer(.report(report))
+    /// Handles ``ModerationCalls``.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.plan(ModerationCalls.createReport, limit: quotas.reportRefusal, file)
+        routes.read(ModerationCalls.listReports) { try $1.reports($0.input) }
+        routes.read(ModerationCalls.showReport) { try $1.reportView($0.input).or(Self.noReport) }
+        routes.plan(ModerationCalls.closeReport) { call, _ in
+            .change([.server(.closeReport(call.input))])
+        }
+        routes.plan(ModerationCalls.eraseReportedMessage, eraseReported)
+        routes.plan(ModerationCalls.addOwner, nameOwner)
+    }
+
+    private func file(_ call: Call<Report>, _ queries: Queries) throws -> Plan<Void> {
+        var report = call.input
+        report.reporter = call.user
+        guard try queries.user(report.user, asker: report.reporter) != nil else {
+            throw ServiceError.noUser
+        }
+        report.copy = try queries.copy(for: report)
+        let id = ReportID(high: shards.wallMs, low: random.word())
+        return .change([.server(.report(id, report))])
     }
 
     /// The uploader's links end first: after the erasure, a crash would leave them valid.
-    func eraseReported(_ id: ReportID, _ queries: Queries) throws -> Plan {
-        guard let report = try queries.report(id) else { throw Self.noReport }
+    private func eraseReported(_ call: Call<ReportID>, _ queries: Queries) throws -> Plan<Void> {
+        let report = try queries.report(call.input).or(Self.noReport)
         guard let conversation = report.conversation else {
             throw ServiceError(.conflict, "this report is about a person, not a message")
         }
         let commands =
-            try queries.uploads(for: report).map(Command.retireBlob)
+            try queries.uploads(for: report).map { Command.blob(.retireBlob($0)) }
             + [.people(.eraseReported(conversation, report.seq, of: report.user))]
-        return .run { [shards] answer in
-            shards.propose(inTurn: commands, orRefuse: answer) { answer(.success(.done)) }
+        return .run { answer in
+            shards.propose(inTurn: commands, orRefuse: answer) { answer(.success(())) }
         }
     }
 
-    func nameOwner(_ user: UserID, of group: ConversationID, _ queries: Queries) throws -> Plan {
+    private func nameOwner(_ call: Call<(ConversationID, String)>, _ queries: Queries) throws
+        -> Plan<Void>
+    {
+        let (group, name) = call.input
+        let user = try queries.user(named: name, names).id
         guard try queries.isActive(user) else {
             throw ServiceError(.conflict, "this account cannot sign in: name another owner")
         }

@@ -2,11 +2,13 @@ package import ChatEngine
 package import ChatModel
 package import NodeCore
 package import Platform
+import Routing
 import Session
+import WireProtocol
 
-/// Makes, shows, changes and revokes webhooks and bots. Fresh rows turn a request into its steps.
-package final class ProgramAccounts: ProgramAccountPort {
-    private typealias Steps = @Sendable (@escaping Answer<ProgramAnswer>) -> Void
+/// Makes, shows, changes and revokes webhooks and bots.
+package final class ProgramAccounts: Feature {
+    private typealias Calls = ProgramCalls
 
     private let shards: Shards
     private let names: Names
@@ -27,111 +29,82 @@ package final class ProgramAccounts: ProgramAccountPort {
         self.random = random
     }
 
-    func operate(
-        _ request: ProgramRequest, by identity: Identity?, answer: @escaping Answer<ProgramAnswer>
-    ) {
-        carryOut(for: identity, answer) { [self] queries in
-            // The right was checked before the request's body came, which can take long.
-            if let identity, try !queries.account(identity.user).isOperator {
-                throw ServiceError(.permissionDenied, "only operators may do this")
-            }
-            return try steps(request, byOperator: identity?.user ?? .server, queries)
+    /// Handles ``ProgramCalls``.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.plan(Calls.createWebhook, onlyPeople: true, limit: quotas.newWebhookRefusal) {
+            [self] call, queries in
+            let (group, name) = call.input
+            try queries.checkWebhookAccess(group, by: call.user)
+            return try addWebhook(named: name, to: group, by: call.user, queries)
         }
+        routes.plan(Calls.listWebhooks, onlyPeople: true) { call, queries in
+            try queries.checkWebhookAccess(call.input, by: call.user)
+            return .answer(ListView(items: try queries.webhooks(in: call.input), cursor: nil))
+        }
+        routes.plan(Calls.revokeWebhook, onlyPeople: true) { [self] call, _ in
+            let (group, webhook) = call.input
+            return change(.removeWebhook(group, webhook, by: call.user))
+        }
+        routes.read(Calls.listBots) { call, queries in
+            let found = try queries.programs(in: call.input, asker: call.user)
+            return ListView(items: try found.or(.noConversation), cursor: nil)
+        }
+        addOperatorRoutes(to: &routes)
     }
 
-    func manage(
-        _ request: ProgramRequest, by identity: Identity, answer: @escaping Answer<ProgramAnswer>
-    ) {
-        if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
-        if case .addWebhook = request, let refusal = quotas.newWebhookRefusal(identity.user) {
-            return shards.refuse(answer, refusal)
+    private func addOperatorRoutes(to routes: inout FeatureRoutes) {
+        routes.plan(Calls.adminCreateWebhook) { [self] in
+            try addWebhook(named: $0.input.1, to: $0.input.0, by: nil, $1)
         }
-        carryOut(for: identity, answer) { [self] in try steps(request, by: identity.user, $0) }
-    }
-
-    func programs(
-        in conversation: ConversationID, for identity: Identity,
-        answer: @escaping Answer<[UserView]>
-    ) {
-        shards.read(.all, by: identity, answer) { queries in
-            guard let found = try queries.programs(in: conversation, asker: identity.user) else {
-                throw ServiceError.noConversation
-            }
-            return found
+        routes.read(Calls.adminListWebhooks) { try $1.webhooks($0.input) }
+        routes.read(Calls.adminGetWebhook) { try $1.webhook($0.input).or(.noWebhook) }
+        routes.plan(Calls.adminRevokeWebhook) { [self] call, queries in
+            let group = try queries.webhook(call.input).or(.noWebhook).conversation
+            return change(.removeWebhook(group, call.input, by: nil))
         }
-    }
-
-    private func carryOut(
-        for identity: Identity?, _ answer: @escaping Answer<ProgramAnswer>,
-        _ plan: @escaping @Sendable (Queries) throws -> Steps
-    ) {
-        let asker = identity.map { Asker.user($0.user) } ?? .node
-        shards.read(shards.fresh(.all, for: identity), for: asker, orRefuse: answer, plan) {
-            $0(answer)
+        routes.plan(Calls.adminCreateBot) { [self] call, queries in
+            let (name, displayName, settings) = call.input
+            let asker = try operatorID(call.asker, queries)
+            return try addBot(named: name, displayName, settings, by: asker, queries)
         }
-    }
-
-    private func steps(_ request: ProgramRequest, by admin: UserID, _ queries: Queries) throws
-        -> Steps
-    {
-        switch request {
-        case .addWebhook(let group, let name):
-            try queries.checkWebhookAccess(group, by: admin)
-            return try addWebhook(named: name, to: group, by: admin, queries)
-        case .webhooks(let group?, _):
-            try queries.checkWebhookAccess(group, by: admin)
-            return show(.webhooks(ListView(items: try queries.webhooks(in: group), cursor: nil)))
-        case .revokeWebhook(let webhook, let group?):
-            return change(.removeWebhook(group, webhook, by: admin))
-        default: throw ServiceError(.permissionDenied, "only operators may do this")
-        }
-    }
-
-    private func steps(_ request: ProgramRequest, byOperator asker: UserID, _ queries: Queries)
-        throws -> Steps
-    {
-        switch request {
-        case .addWebhook(let group, let name):
-            return try addWebhook(named: name, to: group, by: nil, queries)
-        case .webhooks(_, let listing): return show(.webhooks(try queries.webhooks(listing)))
-        case .webhook(let id): return show(.webhook(try webhook(id, queries)))
-        case .revokeWebhook(let id, _):
-            return change(.removeWebhook(try webhook(id, queries).conversation, id, by: nil))
-        case .addBot(let username, let displayName, let settings):
-            return try addBot(named: username, displayName, settings, by: asker, queries)
-        case .bots(let listing): return show(.bots(try queries.bots(listing)))
-        case .bot(let name): return show(.bot(try bot(named: name, queries)))
-        case .changeBot(let name, let wanted):
+        routes.read(Calls.adminListBots) { try $1.bots($0.input) }
+        routes.read(Calls.adminGetBot) { [self] in try bot(named: $0.input, $1) }
+        routes.plan(Calls.adminChangeBot) { [self] call, queries in
+            let ((name, wanted), asker) = (call.input, try operatorID(call.asker, queries))
             try check(displayName: wanted.displayName, eventsURL: wanted.eventsURL)
             let id = try bot(named: name, queries).user.id
             return change(.changeBot(id, wanted), by: asker, thenShow: id)
-        case .renewToken(let name):
-            let secret = ProgramSecret(of: try bot(named: name, queries).user.id, random)
+        }
+        routes.plan(Calls.adminRenewBotToken) { [self] call, queries in
+            let asker = try operatorID(call.asker, queries)
+            let secret = ProgramSecret(of: try bot(named: call.input, queries).user.id, random)
             return change(
                 .renewToken(secret.user, secret.device), by: asker, thenShow: secret.user, secret)
-        case .testBot(let name): return try test(try bot(named: name, queries), queries)
         }
+        routes.plan(Calls.adminTestBot) { [self] in try test(bot(named: $0.input, $1), $1) }
     }
 
-    private func show(_ found: ProgramAnswer) -> Steps { { $0(.success(found)) } }
+    /// Who will know a bot's secrets. Their right was checked before the request's body came, which
+    /// can take long.
+    private func operatorID(_ asker: Identity?, _ queries: Queries) throws -> UserID {
+        if let asker, try !queries.account(asker.user).isOperator {
+            throw ServiceError(.permissionDenied, "only operators may do this")
+        }
+        return asker?.user ?? .server
+    }
 
-    private func change(_ command: ProgramCommand) -> Steps {
-        { [shards] answer in
-            shards.propose(.program(command), orRefuse: answer) { _ in answer(.success(.done)) }
+    private func change(_ command: ProgramCommand) -> Plan<Void> {
+        .run { [shards] answer in
+            shards.propose(.program(command), orRefuse: answer) { _ in answer(.success(())) }
         }
     }
 
     // MARK: Webhooks
 
-    private func webhook(_ id: UserID, _ queries: Queries) throws -> WebhookView {
-        guard let found = try queries.webhook(id) else { throw ServiceError.noWebhook }
-        return found
-    }
-
     /// An account whose second command fails stays unused: nobody has learnt its secret.
     private func addWebhook(
         named name: String, to group: ConversationID, by maker: UserID?, _ queries: Queries
-    ) throws -> Steps {
+    ) throws -> Plan<WebhookView> {
         try check(name: name, "name")
         try queries.checkRoomForWebhook(in: group)
         // In its group's slot, so that one read barrier serves a request.
@@ -142,13 +115,13 @@ package final class ProgramAccounts: ProgramAccountPort {
         let add = Command.program(.addWebhook(group, id, by: maker))
         // Nobody can see or use the account before it has joined. So if another webhook has just
         // taken the last place, that is a plain refusal.
-        return { [self] answer in
+        return .run { [self] answer in
             shards.propose(inTurn: [admit], orRefuse: answer) { [self] in
                 shards.propose(inTurn: [add], orRefuse: answer) { [self] in
-                    shards.read(.any, for: .node, afterChange(answer)) { [self] queries in
-                        var view = try webhook(id, queries)
+                    shards.read(.any, for: .node, afterChange(answer)) { queries in
+                        var view = try queries.webhook(id).or(.noWebhook)
                         view.secret = secret.text
-                        return .webhook(view)
+                        return view
                     }
                 }
             }
@@ -168,7 +141,7 @@ package final class ProgramAccounts: ProgramAccountPort {
     private func addBot(
         named typed: String, _ displayName: String?, _ settings: BotSettings, by asker: UserID,
         _ queries: Queries
-    ) throws -> Steps {
+    ) throws -> Plan<BotView> {
         let name = UserName.fold(String(typed.trimmingPrefix("@")))
         if let objection = UserName.objection(to: name) {
             throw ServiceError(.invalidArgument, objection)
@@ -185,20 +158,20 @@ package final class ProgramAccounts: ProgramAccountPort {
     private func change(
         _ command: ProgramCommand, by asker: UserID, thenShow bot: UserID,
         _ secret: ProgramSecret? = nil
-    ) -> Steps {
+    ) -> Plan<BotView> {
         let whole = shards.level.tracesSecrets ? .asked(by: asker, command) : command
-        return { [shards, names] answer in
+        return .run { [shards, names] answer in
             shards.propose(.program(whole), orRefuse: answer) { _ in
                 shards.read(.any, for: .node, afterChange(answer)) { queries in
                     guard var view = try queries.bot(bot) else { throw ServiceError.noBot }
                     view.secrets = secret?.botSecrets(names)
-                    return .bot(view)
+                    return view
                 }
             }
         }
     }
 
-    private func test(_ bot: BotView, _ queries: Queries) throws -> Steps {
+    private func test(_ bot: BotView, _ queries: Queries) throws -> Plan<Void> {
         guard let endpoint = try queries.endpoint(of: bot.user.id, names),
             let poster = events.poster
         else {
@@ -208,10 +181,10 @@ package final class ProgramAccounts: ProgramAccountPort {
                     ? "this bot has no eventsUrl: it takes its events by Socket Mode"
                     : "this bot has no token: give it a new one")
         }
-        return { answer in
+        return .run { answer in
             poster.post(nil, to: endpoint) { outcome in
                 switch outcome {
-                case .taken: answer(.success(.done))
+                case .taken: answer(.success(()))
                 // Not `unavailable`, which clients would take for this server's trouble.
                 case .refused(let why), .unavailable(let why):
                     answer(.failure(ServiceError(.conflict, "the bot \(why)")))

@@ -88,7 +88,8 @@ final class RetentionPass: @unchecked Sendable {
     private func propose(_ ranges: [DueRange], of page: [ConversationID]) {
         let failed: Answer<Void> = { [self] _ in nextShard() }
         let uploads = Set(ranges.flatMap(\.uploads)).sorted()
-        shards.propose(together: uploads.map(Command.retireBlob), orRefuse: failed) { [self] _ in
+        shards.propose(together: uploads.map { Command.blob(.retireBlob($0)) }, orRefuse: failed) {
+            [self] _ in
             shards.propose(together: ranges.map(\.command), orRefuse: failed) { [self] hasChanged in
                 if !hasChanged || !ranges.contains(where: \.isFull) { last = page.last }
                 step()

@@ -1,4 +1,5 @@
 package import Backup
+import Bytes
 import ChatEngine
 package import ChatMedia
 package import ChatModel
@@ -6,12 +7,13 @@ import LSMTree
 package import NodeCore
 package import NodeDirectory
 package import Platform
-import Session
+import Routing
 import ShardStore
 import Synchronization
+import WireProtocol
 
 /// The node's side of a backup. It hands out rows and files, and knows nothing of where they go.
-package final class BackupSource: BackupPort {
+package final class BackupSource: Feature {
     /// Rows that a backup is copying, and the files that belong to them.
     private struct Pin: Sendable {
         /// A pin keeps replaced tables on the disk, with what was erased in them.
@@ -72,9 +74,14 @@ package final class BackupSource: BackupPort {
             dataShards: formation.dataShards)
     }
 
+    /// Handles the calls of `magpie backup`.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.table.on(TransferCalls.backUp) { [self] in backUp($0.input, answer: $1) }
+    }
+
     /// Answers with the bytes of a ``BackupAnswer``.
     package func backUp(_ request: BackupRequest, answer: @escaping Answer<[UInt8]>) {
-        let reply: Answer<BackupAnswer> = { answer($0.map { $0.encoded() }) }
+        let reply: Answer<BackupAnswer> = { answer($0.map { $0.packed }) }
         switch request {
         case .begin: pinRows(reply)
         case .records(let pin, let first):

@@ -2,10 +2,12 @@ package import ChatEngine
 package import ChatModel
 package import NodeCore
 package import Platform
+import Routing
 import Session
+import WireProtocol
 
 /// The node's side of `magpie import`. Every request can be repeated.
-package final class Imports: ImportPort {
+package final class Imports: Feature {
     private let shards: Shards
     private let names: Names
     private let attachments: Attachments
@@ -27,7 +29,12 @@ package final class Imports: ImportPort {
         self.random = random
     }
 
-    func importBatch(_ request: ImportRequest, answer: @escaping Answer<ImportAnswer>) {
+    /// Handles the batches of an import.
+    package func addRoutes(to routes: inout FeatureRoutes) {
+        routes.table.on(TransferCalls.importBatch) { [self] in importBatch($0.input, answer: $1) }
+    }
+
+    private func importBatch(_ request: ImportRequest, answer: @escaping Answer<ImportAnswer>) {
         switch request {
         case .person(let key, let name, let wish, let account, let isGuest):
             findPerson(names.imported("person", key), name, wish, account, isGuest: isGuest, answer)
@@ -67,8 +74,9 @@ package final class Imports: ImportPort {
                 }
             }
         case .readmit(let group, let users, let owner):
-            let command = Command.conversation(.changeMembers(
-                conversation: group, by: owner, users: users, role: .member))
+            let command = Command.conversation(
+                .changeMembers(
+                    conversation: group, by: owner, users: users, role: .member))
             shards.propose(command, orRefuse: answer) { _ in answer(.success(.done)) }
         }
     }
@@ -122,8 +130,7 @@ package final class Imports: ImportPort {
                 user: user, name: username,
                 displayName: limits.shownName(name.isEmpty ? username : name),
                 credential: [], device: DeviceID(high: 0, low: 0), deviceName: "")
-            let invited: Answer<PeopleAnswer> = unlessRefused(afterChange(answer)) { result in
-                guard case .invitation(let view) = result else { return answer(.success(.done)) }
+            let invited: Answer<InvitationView> = unlessRefused(afterChange(answer)) { view in
                 answer(.success(.person(user, username: username, view.invitation.id)))
             }
             var rights = Account()

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ChatMedia
-import Gateway
 import MagpieServer
+import WireProtocol
 
 /// `magpie admin`: looks at a server or a cluster and operates it, through a node that has proof
 /// that its operator asks; see ``OperatorAccess``.
@@ -47,9 +47,9 @@ struct Admin: AsyncParsableCommand {
         var check: Bool = false
 
         func run() async throws {
-            let body = try await target.access.find().ask("/status")
-            try target.print(ServerStatus.self, body)
+            let body = try await target.access.find().body(of: HealthCalls.status())
             let status = try ServerStatus(body: body)
+            target.print(status, json: body)
             if let fault = check ? status.fault : status.outage { throw CommandFailure(fault) }
         }
     }
@@ -60,7 +60,7 @@ struct Admin: AsyncParsableCommand {
             abstract: "All nodes, as the asked one sees them.")
         @OptionGroup var target: Target
 
-        func run() async throws { try await target.show(NodeList.self, .nodes) }
+        func run() async throws { try await target.show(ClusterCalls.nodes()) }
     }
 
     /// All shards.
@@ -72,8 +72,8 @@ struct Admin: AsyncParsableCommand {
         @Flag(help: "Show which slots each shard owns instead.") var slots = false
 
         func run() async throws {
-            guard slots, !target.json else { return try await target.show(ShardList.self, .shards) }
-            for line in try ShardList(body: await target.access.find().ask(.shards)).slotLines {
+            guard slots, !target.json else { return try await target.show(ClusterCalls.shards()) }
+            for line in try await target.access.find().ask(ClusterCalls.shards()).slotLines {
                 print(line)
             }
         }
@@ -94,7 +94,7 @@ struct Admin: AsyncParsableCommand {
 
         func run() async throws {
             try await target.change(
-                .transfer(shard: shard, node: node), saying: "shard \(shard) goes to node \(node)")
+                ClusterCalls.transfer(shard, node), saying: "shard \(shard) goes to node \(node)")
         }
     }
 }

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Gateway
 import WireProtocol
 
 extension Admin {
@@ -42,7 +41,7 @@ extension Admin.Bot {
         func run() async throws {
             let settings = BotSettings(eventsURL: eventsUrl, commands: command)
             try await target.show(
-                BotView.self, .programs(.addBot(username: name, displayName: displayName, settings))
+                ProgramCalls.adminCreateBot((name, displayName, settings))
             )
         }
     }
@@ -57,7 +56,7 @@ extension Admin.Bot {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            try await target.list(BotView.self, { .programs(.bots($0)) }, key: "bots")
+            try await target.list({ ProgramCalls.adminListBots($0) }, key: "bots", lines: \.lines)
         }
     }
 
@@ -91,9 +90,9 @@ extension Admin.Bot {
         }
 
         func run() async throws {
-            let requests = changes.map { AdminRequest.programs(.changeBot(name, $0)) }
-            for request in requests.dropLast() { _ = try await target.access.find().ask(request) }
-            if let last = requests.last { try await target.show(BotView.self, last) }
+            let requests = changes.map { ProgramCalls.adminChangeBot(name, $0) }
+            for request in requests.dropLast() { try await target.access.find().ask(request) }
+            if let last = requests.last { try await target.show(last) }
         }
     }
 
@@ -111,12 +110,12 @@ extension Admin.Bot {
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
-            let bot = try BotView(body: await target.access.find().ask(.programs(.bot(name))))
+            let bot = try await target.access.find().ask(ProgramCalls.adminGetBot(name))
             let loss = "The tokens and the signing secret of \(bot.user.handle) will be replaced."
             return Destruction(
                 losses: bot.hasToken ? [loss] : [], question: "Replace them?", destroysData: false,
                 keepsOutputClean: true,
-                perform: { try await target.show(BotView.self, .programs(.renewToken(name))) })
+                perform: { try await target.show(ProgramCalls.adminRenewBotToken(name)) })
         }
     }
 
@@ -132,7 +131,7 @@ extension Admin.Bot {
 
         func run() async throws {
             try await target.change(
-                .programs(.testBot(name)), seconds: 20, saying: "the bot took the test event")
+                ProgramCalls.adminTestBot(name), seconds: 20, saying: "the bot took the test event")
         }
     }
 }

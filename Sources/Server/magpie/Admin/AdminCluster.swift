@@ -2,8 +2,8 @@ import ArgumentParser
 import ChatModel
 import ClusterControl
 import Foundation
-import Gateway
 import MagpieServer
+import WireProtocol
 
 /// The commands of `magpie admin` that change a cluster's nodes or its key.
 extension Admin {
@@ -29,14 +29,9 @@ extension Admin {
 
         func survey() async throws -> Destruction {
             let server = try await target.access.find()
-            var (accounts, invitations) = (0, 0)
-            try await server.forEach("accounts", of: { .people(.accounts($0)) }) { _ in
-                accounts += 1
-            }
-            try await server.forEach("invites", of: { .people(.invitations($0)) }) { _ in
-                invitations += 1
-            }
-            let open = try? await JoiningStatus(body: server.ask(.joining(.state))).invitations
+            let accounts = try await server.all(AccountAdminCalls.listAccounts).count
+            var invitations = try await server.all(InvitationCalls.listAllInvites).count
+            let open = try? await server.ask(ClusterCalls.joining()).invitations
             invitations += open?.count { $0.usedBy == nil } ?? 0
             let lines = [
                 "All devices of \(counted(accounts, "account")) are signed out.",
@@ -50,10 +45,11 @@ extension Admin {
         }
 
         private func change(through server: OperatorAccess) async throws {
-            let body = try await server.ask(.newKey, seconds: 40)
+            let call = ClusterCalls.newKey()
+            let body = try await server.body(of: call, seconds: 40)
             if target.json { return Target.print(json: body) }
             print("there is a new key: everybody signs in again")
-            guard let change = try? JSONDecoder().decode(KeyChange.self, from: body) else { return }
+            guard let change = try? call.output(of: body) else { return }
             for node in change.unreached {
                 print(
                     "Node \(node) was not reached, and still goes by all former keys. Start it and "
@@ -85,7 +81,7 @@ extension Admin {
 
         func run() async throws {
             try await target.change(
-                .addNode(number: node, peer: peer, url: nodeURL, site: site.change),
+                ClusterCalls.addNode(node, (peer, nodeURL), site.change),
                 saying: "node \(node) is added; see: magpie admin status")
             guard !target.json, (try? await wouldGainWithoutLearners()) == true else { return }
             FileHandle.standardError.show(
@@ -95,7 +91,7 @@ extension Admin {
 
         private func wouldGainWithoutLearners() async throws -> Bool {
             let (new, others) = try await target.find(node: node)
-            let plan = try ClusterPlan(body: await target.access.find().ask(.plan(without: nil)))
+            let plan = try await target.access.find().ask(ClusterCalls.plan(nil))
             return plan.policy.hasLearners && new.role != "standby"
                 && others.count { !$0.leaving && $0.role != "standby" } >= ReplicaSet.size
         }
@@ -127,8 +123,7 @@ extension Admin {
             let unfilled = staying.count { !$0.connected || $0.hasAllFiles == false }
             let state = leaving.connected ? "runs" : "cannot be reached"
             let who = "Node \(node) at \(leaving.url), which \(state),"
-            let plan = try await target.access.find().ask(.plan(without: nil))
-            let policy = try ClusterPlan(body: plan).policy
+            let policy = try await target.access.find().ask(ClusterCalls.plan(nil)).policy
             var lines =
                 !policy.hasLearners
                 ? [
@@ -143,7 +138,7 @@ extension Admin {
                 ]
             if policy.spreadsFiles {
                 // The server refuses this plan if the node's files fit nowhere.
-                _ = try await target.access.find().ask(.plan(without: node))
+                try await target.access.find().ask(ClusterCalls.plan(node))
                 lines.append("First its share of the files moves, so that each has three copies.")
             }
             if others.count(where: { !$0.leaving && $0.role != "standby" }) < 3 {
@@ -154,7 +149,7 @@ extension Admin {
                     ? "It then deletes its secrets and its data, and stops. Its backups and side "
                         + "copies stay, and its log names them."
                     : "Its disk keeps all that it has stored.")
-            let status = try ServerStatus(body: await target.access.find().ask("/status"))
+            let status = try await target.access.find().status()
             lines.append(status.partingLine)
             lines += (status.disagreements ?? []).map { "Its settings stop counting. \($0)" }
             return Destruction(
@@ -162,7 +157,8 @@ extension Admin {
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .removeNode(node), saying: "node \(node) leaves; see: magpie admin status")
+                        ClusterCalls.removeNode(node),
+                        saying: "node \(node) leaves; see: magpie admin status")
                 })
         }
 
@@ -174,8 +170,7 @@ extension Admin {
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .addNode(
-                            number: node, peer: leaving.peer, url: leaving.url, site: SiteChange()),
+                        ClusterCalls.addNode(node, (leaving.peer, leaving.url), SiteChange()),
                         saying: "node \(node) stays; see: magpie admin status")
                 })
         }
@@ -216,7 +211,7 @@ extension Admin {
             let line =
                 "After this, node \(node) is no longer looked for at \(old.peer) and \(old.url). "
                 + "\(counted(others.count(where: \.connected), "other node")) can fill a new one."
-            let status = try ServerStatus(body: await target.access.find().ask("/status"))
+            let status = try await target.access.find().status()
             let isSuccessor =
                 !old.connected && old.ownKey != true && (old.peer != peer || old.url == nodeURL)
             return Destruction(
@@ -225,7 +220,7 @@ extension Admin {
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .replaceNode(number: node, peer: peer, url: nodeURL, site: site.change),
+                        ClusterCalls.replaceNode(node, (peer, nodeURL), site.change),
                         saying: "node \(node) is at \(peer) now; see: magpie admin status")
                 })
         }
@@ -235,7 +230,7 @@ extension Admin {
 extension Admin.Target {
     /// A node of the cluster and all others; throws if there is no such node.
     fileprivate func find(node number: UInt16) async throws -> (NodeStatus, others: [NodeStatus]) {
-        let nodes = try NodeList(body: await access.find().ask(.nodes)).nodes
+        let nodes = try await access.find().ask(ClusterCalls.nodes()).nodes
         guard let node = nodes.first(where: { $0.node == number }) else {
             let known = nodes.map { "\($0.node)" }.joined(separator: ", ")
             throw CommandFailure("no node \(number) in this cluster, which has the nodes \(known)")

@@ -1,6 +1,6 @@
 import ArgumentParser
 import ChatModel
-import Gateway
+import WireProtocol
 
 extension Admin {
     /// `magpie admin conversation`: groups and direct conversations, without their messages.
@@ -43,10 +43,14 @@ extension Admin.Conversation {
             if user?.isEmpty == true { throw ValidationError("the user name is empty") }
         }
 
+        private func page(_ listing: Listing) -> ClientCall<ConversationList> {
+            guard let user else { return InventoryCalls.listAllConversations(listing) }
+            return InventoryCalls.listAccountConversations(user, listing)
+        }
+
         func run() async throws {
             try await target.list(
-                ConversationLine.self, { .inventory(.conversations(of: user, $0)) },
-                key: "conversations", heading: ConversationLine.heading)
+                page, key: "conversations", heading: ConversationFacts.heading, lines: { [$0.row] })
         }
     }
 
@@ -60,8 +64,7 @@ extension Admin.Conversation {
         @OptionGroup var named: Named
 
         func run() async throws {
-            try await named.target.show(
-                ConversationFacts.self, .inventory(.conversation(named.conversation)))
+            try await named.target.show(InventoryCalls.showConversation(named.conversation))
         }
     }
 
@@ -76,8 +79,8 @@ extension Admin.Conversation {
 
         func run() async throws {
             try await named.target.list(
-                MemberFacts.self, { .inventory(.members(named.conversation, $0)) },
-                key: "members", heading: MemberFacts.heading)
+                { InventoryCalls.showMembers(named.conversation, $0) },
+                key: "members", heading: MemberFacts.heading, lines: \.lines)
         }
     }
 
@@ -100,7 +103,8 @@ extension Admin.Conversation {
 
         func run() async throws {
             try await named.target.change(
-                .people(.nameOwner(named.conversation, name)), saying: "\(name) owns the group")
+                ModerationCalls.addOwner(named.conversation, name), saying: "\(name) owns the group"
+            )
         }
     }
 }
@@ -120,21 +124,16 @@ extension ConversationFacts: ShownAnswer {
             "retention": exempt ? "exempt" : nil,
         ])
     }
-}
 
-private struct ConversationLine: ShownAnswer {
-    static let heading =
+    fileprivate static let heading =
         column("id", 38) + "kind    members  messages  last entry  title and owners, or people"
-    let lines: [String]
-
-    init(json: [UInt8]) throws {
-        let found = try ConversationFacts(json: json)
+    fileprivate var row: String {
         let cells = [
-            column(found.id, 38), column(found.kind, 8), column("\(found.memberCount)", 9),
-            column("\(found.messageCount)", 10), column(String(found.lastAt.prefix(10)), 12),
-            [found.title, found.names].compactMap(\.nonEmpty).joined(separator: ": "),
+            column(id, 38), column(kind, 8), column("\(memberCount)", 9),
+            column("\(messageCount)", 10), column(String(lastAt.prefix(10)), 12),
+            [title, names].compactMap(\.nonEmpty).joined(separator: ": "),
         ]
-        lines = [cells.joined()]
+        return cells.joined()
     }
 }
 

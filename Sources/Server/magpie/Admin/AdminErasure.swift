@@ -1,6 +1,6 @@
 import ArgumentParser
-import Gateway
 import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin erasure`: whether what was erased has left the disks.
@@ -39,8 +39,7 @@ extension Admin.Erasure {
             let text = text == "-" ? readLine() ?? "" : text
             try await onEveryNode(target) { number, node in
                 if !target.json { say("node \(number) is searching…") }
-                let body = try await node.ask(.searchFiles(text: text), seconds: 86_400)
-                let result = try ErasureFindings(body: body)
+                let result = try await node.ask(ClusterCalls.searchFiles(text), seconds: 86_400)
                 let searched = "\(counted(result.files, "file")), \(sized(result.bytes.value))"
                 let verdict = result.found.isEmpty ? "not found in" : "FOUND in some of"
                 let reports = (result.reports ?? []).map {
@@ -56,7 +55,7 @@ extension Admin.Erasure {
                 lines += result.failures.map { "  not searched: \($0)" }
                 lines += (result.copies ?? []).map { "  side copy: \($0.text)" }
                 lines += (result.backups ?? []).map { "  backups may still hold it: \($0)" }
-                let json = try AdminAnswer.text(of: FromNode(node: number, answer: result))
+                let json = try OperatorJSON.text(of: FromNode(node: number, answer: result))
                 for line in target.json ? [json] : lines { print(line.escaped) }
                 return result.found.isEmpty && result.failures.isEmpty
             }
@@ -79,9 +78,9 @@ extension Admin.Erasure {
 
         func run() async throws {
             try await onEveryNode(target) { number, node in
-                _ = try await node.ask(.purge)
-                let done = FromNode(node: number, answer: AdminAnswer.Done())
-                print(target.json ? try AdminAnswer.text(of: done) : "node \(number) has begun")
+                try await node.ask(ClusterCalls.purge())
+                let done = FromNode(node: number, answer: OperatorJSON.Done())
+                print(target.json ? try OperatorJSON.text(of: done) : "node \(number) has begun")
                 return true
             }
         }
@@ -101,10 +100,10 @@ extension Admin.Erasure {
 
         func run() async throws {
             try await onEveryNode(target) { number, node in
-                let copies = try ServerSummary(body: await node.ask(.server)).copies ?? []
+                let copies = try await node.ask(ClusterCalls.server()).copies ?? []
                 if copies.isEmpty, !target.json { print("node \(number): none") }
                 for copy in copies {
-                    let json = try AdminAnswer.text(of: FromNode(node: number, answer: copy))
+                    let json = try OperatorJSON.text(of: FromNode(node: number, answer: copy))
                     print((target.json ? json : "node \(number): \(copy.text)").escaped)
                 }
                 return true
@@ -130,7 +129,7 @@ extension Admin.Erasure {
 
         func survey() async throws -> Destruction {
             let server = try await findNode()
-            let copies = try ServerSummary(body: await server.ask(.server)).copies ?? []
+            let copies = try await server.ask(ClusterCalls.server()).copies ?? []
             guard let copy = copies.first(where: { $0.name == name }) else {
                 throw CommandFailure(
                     "the node has no side copy \(name.escaped): 'magpie admin erasure copies' "
@@ -144,8 +143,9 @@ extension Admin.Erasure {
                 losses: [copy.content + ".", "This deletes all of that for good."],
                 question: "Delete it?", keepsOutputClean: target.json,
                 perform: {
-                    _ = try await server.ask(.deleteCopy(name, node: copy.holder), seconds: 86_400)
-                    let json = try AdminAnswer.text(of: AdminAnswer.Done())
+                    try await server.ask(
+                        ClusterCalls.deleteCopy(name, copy.holder), seconds: 86_400)
+                    let json = try OperatorJSON.text(of: OperatorJSON.Done())
                     print(target.json ? json : "deleted \(name.escaped)")
                 })
         }
@@ -153,7 +153,7 @@ extension Admin.Erasure {
         private func findNode() async throws -> OperatorAccess {
             let server = try await target.access.find()
             guard let node else { return server }
-            let nodes = try NodeList(body: await server.ask(.nodes)).nodes
+            let nodes = try await server.ask(ClusterCalls.nodes()).nodes
             guard let found = nodes.first(where: { $0.node == node }) else {
                 throw CommandFailure("there is no node \(node): 'magpie admin nodes' lists them")
             }
@@ -161,8 +161,6 @@ extension Admin.Erasure {
         }
     }
 }
-
-extension ErasureFindings: ReadableAnswer {}
 
 /// One node's answer, with the node's number as a further field.
 private struct FromNode<Answer: Encodable>: Encodable {
@@ -183,7 +181,7 @@ private func onEveryNode(
     _ target: Admin.Target, _ body: (UInt16, OperatorAccess) async throws -> Bool
 ) async throws {
     let server = try await target.access.find()
-    let nodes = try NodeList(body: await server.ask(.nodes)).nodes
+    let nodes = try await server.ask(ClusterCalls.nodes()).nodes
     var isGood = true
     for node in nodes {
         do {

@@ -1,5 +1,6 @@
 import ArgumentParser
-import Gateway
+import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin flush`: makes tables of what a node has only in its log.
@@ -18,7 +19,8 @@ extension Admin {
         @OptionGroup var target: Target
 
         func run() async throws {
-            try await target.change(.flush, seconds: 600, saying: "the node's rows are in tables")
+            try await target.change(
+                ClusterCalls.flush(), seconds: 600, saying: "the node's rows are in tables")
         }
     }
 }

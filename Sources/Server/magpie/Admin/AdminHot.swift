@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
-import Gateway
 import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin hot` shows where the load comes from.
@@ -22,7 +22,7 @@ extension Admin {
                 """)
         @OptionGroup var target: Target
 
-        func run() async throws { try await target.show(HotSpots.self, .hot) }
+        func run() async throws { try await target.show(ClusterCalls.hot()) }
     }
 }
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Gateway
 import WireProtocol
 
 extension Admin {
@@ -62,7 +61,7 @@ extension Admin.Invite {
             terms.conversation = conversation
             terms.guestUntilMs = guests?.milliseconds
             if let expires { terms.expiresMs = expires.milliseconds }
-            try await target.show(InvitationAnswer.self, .people(.invite(terms)))
+            try await target.show(InvitationCalls.addInvite(terms))
         }
     }
 
@@ -78,9 +77,7 @@ extension Admin.Invite {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            var terms = Invitation.Terms()
-            terms.isFirstAccount = true
-            try await target.show(InvitationAnswer.self, .people(.invite(terms)))
+            try await target.show(InvitationCalls.inviteFirstAccount())
         }
     }
 
@@ -95,7 +92,7 @@ extension Admin.Invite {
 
         func run() async throws {
             try await target.list(
-                InvitationAnswer.self, { .people(.invitations($0)) }, key: "invites")
+                { InvitationCalls.listAllInvites($0) }, key: "invites", lines: \.lines)
         }
     }
 
@@ -115,22 +112,23 @@ extension Admin.Invite {
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
-            let body = try await target.access.find().ask(.people(.invitation(code)))
+            let invitation = try await target.access.find().ask(InvitationCalls.showInvite(code))
             // The first line is the link, which a script's log must not get in a dry run.
-            let facts = try InvitationAnswer(body: body).lines.dropFirst()
+            let facts = invitation.lines.dropFirst()
             return Destruction(
                 losses: ["1 invitation will be revoked."] + facts, question: "Revoke it?",
                 destroysData: false, keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .people(.revoke(code)), saying: "the invitation is revoked")
+                        InvitationCalls.revokeInvite(code), saying: "the invitation is revoked")
                 })
         }
     }
 }
 
-extension InvitationAnswer: ShownAnswer {
+extension InvitationView: ShownAnswer {
     var lines: [String] {
+        let (terms, used) = (invitation.terms, invitation.used)
         let facts: [String?] = [
             terms.uses == 0 ? "used by \(used), no limit" : "used by \(used) of \(terms.uses)",
             "expires \(shownTime(terms.expiresMs))",

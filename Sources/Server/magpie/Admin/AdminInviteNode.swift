@@ -1,9 +1,9 @@
 import ArgumentParser
 import Bytes
 import Foundation
-import Gateway
 import MagpieServer
 import Platform
+import WireProtocol
 
 extension Admin {
     /// Prints the command with which a new machine joins.
@@ -53,18 +53,21 @@ extension Admin {
 
         func survey() async throws -> Destruction {
             let access = try await target.access.find()
-            let answer = try await access.answer(.joining(.state))
+            let joining = ClusterCalls.joining()
+            let answer = try await access.answer(joining)
             if answer.status == 404, access.token != nil {
                 throw CommandFailure("this server's release takes no joins: upgrade it first")
             }
             let body = try access.accepted(answer)
+            let status = try joining.output(of: body)
             var plan = Destruction(
                 losses: [], question: "Restart the server?", destroysData: false,
-                keepsOutputClean: true, perform: { try target.print(JoiningStatus.self, body) })
+                keepsOutputClean: true, perform: { target.print(status, json: body) })
             if let revoke {
                 plan.perform = {
                     try await target.change(
-                        .joining(.revoke(revoke.lowercased())), saying: "the invitation is revoked")
+                        ClusterCalls.revokeNodeInvite(revoke.lowercased()),
+                        saying: "the invitation is revoked")
                 }
             }
             if list || revoke != nil { return plan }
@@ -73,7 +76,7 @@ extension Admin {
                     "an invitation needs a key in the node's data directory: run this on its "
                         + "machine, as root or as the user who runs it")
             }
-            let address = try newAddress(JoiningStatus(body: body))
+            let address = try newAddress(status)
             if let address {
                 plan.losses = [
                     "The server restarts, to listen for other nodes at \(address.text). Clients "
@@ -109,7 +112,7 @@ extension Admin {
         private func restart(_ access: OperatorAccess, _ server: RunningServer, at: NodeAddress)
             async throws -> OperatorAccess
         {
-            _ = try await access.ask(.joining(.listen(peer: at.text, url: nodeURL)))
+            try await access.ask(ClusterCalls.listen(at.text, nodeURL))
             say("the server restarts")
             // The new run has the same process id, and other sockets.
             for _ in 0..<1_200 where kill(server.process, 0) == 0 {
@@ -117,7 +120,7 @@ extension Admin {
                 let running = RunningServer.all().first { $0.process == server.process }
                 guard let running, !running.sockets.contains(where: server.sockets.contains),
                     let access = await OperatorAccess(to: running),
-                    (try? await access.ask("/readyz")) != nil
+                    (try? await access.body(of: HealthCalls.ready())) != nil
                 else { continue }
                 return access
             }
@@ -141,14 +144,14 @@ extension Admin {
 
         private func invite(through access: OperatorAccess, _ server: RunningServer) async throws {
             let lifeMs = expires?.milliseconds ?? Self.usualLifeMs
-            let request = AdminRequest.joining(.invite(lifeMs: lifeMs, replaces: replace))
+            let request = ClusterCalls.inviteNode(lifeMs, replace)
             var answer = try await access.answer(request)
             // The cluster may just have changed its map, or not yet miss a node that has stopped.
             for _ in 0..<6 where answer.status == 409 {
                 try await ContinuousClock().sleep(for: .milliseconds(400))
                 answer = try await access.answer(request)
             }
-            let status = try JoiningStatus(body: access.accepted(answer))
+            let status = try request.output(of: access.accepted(answer))
             guard let invitation = status.invitations.first, let peer = status.peer,
                 let id = UInt32(invitation.name, radix: 16),
                 let fingerprint = status.fingerprint.flatMap(Hex.decode),
@@ -164,7 +167,7 @@ extension Admin {
                 let fields = [
                     "command": command, "name": invitation.name, "expiresAtMs": "\(expiresAtMs)",
                 ]
-                return print(try AdminAnswer.text(of: fields))
+                return print(try OperatorJSON.text(of: fields))
             }
             say(
                 "Invitation \(invitation.name) works once, until \(shownTime(expiresAtMs)).\n"

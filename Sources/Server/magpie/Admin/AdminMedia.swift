@@ -1,8 +1,8 @@
 import ArgumentParser
 import ChatMedia
 import Foundation
-import Gateway
 import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin media …`
@@ -25,7 +25,7 @@ extension Admin {
                     """)
             @OptionGroup var target: Target
 
-            func run() async throws { try await target.show(MediaList.self, .media) }
+            func run() async throws { try await target.show(ClusterCalls.media()) }
         }
 
         struct Verify: AsyncParsableCommand {
@@ -46,13 +46,14 @@ extension Admin {
 
             func run() async throws {
                 let server = try await target.access.find()
-                var body = try await server.ask(.verifyMedia)
-                let before = try MediaList(body: body)
+                let media = ClusterCalls.media()
+                var body = try await server.body(of: ClusterCalls.verifyMedia())
+                let before = try media.output(of: body)
                 var (now, stalled) = (before, 0)
                 while !now.isSettled(since: before), stalled < Self.patience {
                     try await ContinuousClock().sleep(for: .seconds(1))
-                    body = try await server.ask(.media)
-                    let next = try MediaList(body: body)
+                    body = try await server.body(of: media)
+                    let next = try media.output(of: body)
                     stalled = next.work == now.work ? stalled + 1 : 0
                     now = next
                     Self.show(progress: now.work)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChatModel
-import Gateway
+import MagpieServer
+import WireProtocol
 
 extension PlacementPolicy.Survival: ExpressibleByArgument {}
 
@@ -42,7 +43,7 @@ extension Admin {
 
         func run() async throws {
             try await target.change(
-                .labelNode(node, site.change),
+                ClusterCalls.labelNode(node, site.change),
                 saying: "node \(node) is labelled; see: magpie admin plan")
         }
     }
@@ -162,7 +163,8 @@ extension Admin {
 
         func run() async throws {
             try await target.change(
-                .placement(change), saying: "the placement is set; see: magpie admin plan")
+                ClusterCalls.setPlacement(change),
+                saying: "the placement is set; see: magpie admin plan")
         }
     }
 }

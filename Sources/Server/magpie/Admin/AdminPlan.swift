@@ -1,7 +1,8 @@
 import ArgumentParser
 import ChatModel
 import ClusterControl
-import Gateway
+import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin plan` shows what the planner does and why.
@@ -33,12 +34,13 @@ extension Admin {
 
         func run() async throws {
             guard let action else {
-                return try await target.show(ClusterPlan.self, .plan(without: withoutNode))
+                return try await target.show(ClusterCalls.plan(withoutNode))
             }
             var change = PlacementChange()
             change.isPaused = action == .pause
             try await target.change(
-                .placement(change), saying: "balancing and automatic splits are \(action)d")
+                ClusterCalls.setPlacement(change),
+                saying: "balancing and automatic splits are \(action)d")
         }
     }
 }

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Gateway
+import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin relays` lists the relays of one node.
@@ -16,7 +18,7 @@ extension Admin {
                 """)
         @OptionGroup var target: Target
 
-        func run() async throws { try await target.show(RelayList.self, .relays) }
+        func run() async throws { try await target.show(ClusterCalls.relays()) }
     }
 }
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Gateway
 import WireProtocol
 
 extension Admin {
@@ -29,7 +28,8 @@ extension Admin.Report {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            try await target.list(ReportView.self, { .people(.reports($0)) }, key: "reports")
+            try await target.list(
+                { ModerationCalls.listReports($0) }, key: "reports", lines: \.lines)
         }
     }
 
@@ -51,12 +51,12 @@ extension Admin.Report {
 
         func survey() async throws -> Destruction {
             let server = try await target.access.find()
-            let report = try ReportView(body: await server.ask(.people(.report(id))))
+            let report = try await server.ask(ModerationCalls.showReport(id))
             guard let place = report.entry?.conversation else {
                 throw CommandFailure("this report is about a person, not a message")
             }
             var losses = report.lines + ["1 message of \(report.user.handle) will be erased."]
-            if try ServerRetention(body: await server.ask(.people(.retention))).exempt
+            if try await server.ask(RetentionCalls.getRetention()).exempt
                 .contains(place)
             {
                 losses.append("It lies in \(place), which is exempt from retention.")
@@ -66,7 +66,7 @@ extension Admin.Report {
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .people(.eraseReported(id)),
+                        ModerationCalls.eraseReportedMessage(id),
                         saying: "the message is erased; see: magpie admin report close \(id)")
                 })
         }
@@ -88,9 +88,8 @@ extension Admin.Report {
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
-            let body = try await target.access.find().ask(.people(.report(id)))
+            let report = try await target.access.find().ask(ModerationCalls.showReport(id))
             // A script's log must not keep the message beyond its erasure.
-            let report = try ReportView(body: body)
             let facts = "It is by \(report.reporter.handle), about \(report.user.handle)"
             return Destruction(
                 losses: ["1 report will be removed. \(facts): \(report.reason)"],
@@ -98,7 +97,7 @@ extension Admin.Report {
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .people(.closeReport(id)), saying: "the report is closed")
+                        ModerationCalls.closeReport(id), saying: "the report is closed")
                 })
         }
     }

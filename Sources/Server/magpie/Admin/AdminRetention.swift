@@ -1,7 +1,6 @@
 import ArgumentParser
 import ChatModel
 import Foundation
-import Gateway
 import WireProtocol
 
 extension Admin {
@@ -22,7 +21,7 @@ extension Admin {
 extension Admin.Retention {
     /// The server's retention in words; none if it keeps everything.
     static func limits(of server: OperatorAccess) async throws -> [String] {
-        let answer = try ServerRetention(body: await server.ask(.people(.retention)))
+        let answer = try await server.ask(RetentionCalls.getRetention())
         let all = [answer.policy.standard, answer.policy.maximum].flatMap { [$0.text, $0.files] }
         return all.contains { $0?.limit != nil } ? answer.lines : []
     }
@@ -37,7 +36,7 @@ extension Admin.Retention {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            try await target.show(ServerRetention.self, .people(.retention))
+            try await target.show(RetentionCalls.getRetention())
         }
     }
 
@@ -86,12 +85,12 @@ extension Admin.Retention {
 
         func survey() async throws -> Destruction {
             let server = try await target.access.find()
-            var shown = try ServerRetention(body: await server.ask(.people(.retention)))
+            var shown = try await server.ask(RetentionCalls.getRetention())
             shown.delay = nil
             for (part, lifetime) in given { shown.policy[keyPath: part] = lifetime.limit }
             let policy = shown.policy
             var losses: [String] = []
-            let delayMs = givenDelayMs ?? RetentionRequest.usualDelayMs
+            let delayMs = givenDelayMs ?? RetentionCalls.usualDelayMs
             if given.contains(where: { $0.lifetime.limit != nil }) {
                 let forecast = try await Admin.Retention.forecast(of: policy, at: server)
                 losses = shown.lines + ["These limits erase \(forecast.words) as of now."]
@@ -100,8 +99,7 @@ extension Admin.Retention {
                 losses: losses, question: "Erase everything that is older, now and from now on?",
                 keepsOutputClean: true
             ) {
-                let answer = try await server.ask(.retention(.set(policy, delayMs: delayMs)))
-                try target.print(ServerRetention.self, answer)
+                try await target.show(RetentionCalls.setRetention(policy, delayMs))
             }
         }
     }
@@ -131,7 +129,7 @@ extension Admin.Retention {
             var losses: [String] = []
             if end {
                 let server = try await target.access.find()
-                let present = try ServerRetention(body: await server.ask(.people(.retention)))
+                let present = try await server.ask(RetentionCalls.getRetention())
                 let forecast = try await Admin.Retention.forecast(
                     of: present.policy, unexempting: conversation, at: server)
                 if forecast.conversations != 0 {
@@ -145,7 +143,8 @@ extension Admin.Retention {
                 keepsOutputClean: true
             ) {
                 try await target.change(
-                    .people(.exempt(conversation, !end)),
+                    (end ? RetentionCalls.removeExemption : RetentionCalls.addExemption)(
+                        conversation),
                     saying: end ? "its retention holds again" : "nothing expires there any more")
             }
         }
@@ -167,16 +166,15 @@ extension Admin.Retention {
     ) async throws -> RetentionForecast {
         var (sum, progress) = (RetentionForecast(), Progress())
         repeat {
-            let request = RetentionRequest.forecast(
-                policy, unexempting: conversation, cursor: sum.cursor)
-            sum.add(try RetentionForecast(body: await server.ask(.retention(request))))
+            let request = RetentionCalls.forecastRetention(policy, conversation, sum.cursor)
+            sum.add(try await server.ask(request))
             progress.show { _ in "counting: \(sum.words) so far" }
         } while sum.cursor != nil
         return sum
     }
 }
 
-extension RetentionForecast: ReadableAnswer {
+extension RetentionForecast {
     fileprivate var words: String {
         "\(counted(messages, "message")) and \(counted(files, "file")) in "
             + counted(conversations, "conversation")

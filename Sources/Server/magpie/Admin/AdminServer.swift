@@ -1,6 +1,6 @@
 import ArgumentParser
-import Gateway
 import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin server`: the overview of the Server page.
@@ -15,7 +15,7 @@ extension Admin {
                 """)
         @OptionGroup var target: Target
 
-        func run() async throws { try await target.show(ServerSummary.self, .server) }
+        func run() async throws { try await target.show(ClusterCalls.server()) }
     }
 }
 

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Gateway
 import WireProtocol
 
 extension Admin {
@@ -49,8 +48,9 @@ extension Admin {
                 invitationRequired.map { .requireInvitation($0 == .yes) },
                 secondFactorRequired.map { .requireSecondFactor($0) },
             ]
+            let given = changes.compactMap(\.self)
             try await target.show(
-                SettingsAnswer.self, .people(.settings(changes.compactMap(\.self))))
+                given.isEmpty ? SettingsCalls.getSettings() : SettingsCalls.updateSettings(given))
         }
     }
 }
@@ -62,7 +62,7 @@ extension SecondFactorRequirement: ExpressibleByArgument {
     package init?(argument: String) { self.init(name: argument) }
 }
 
-extension SettingsAnswer: ShownAnswer {
+extension SettingsCalls.Choices: ShownAnswer {
     var lines: [String] {
         let groups = defaultGroups.map { "\($0.id) \($0.title)" }
         return labelled([

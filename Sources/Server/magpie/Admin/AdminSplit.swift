@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
-import Gateway
 import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// `magpie admin split` divides a shard, and waits until the new one has a leader.
@@ -26,11 +26,12 @@ extension Admin {
 
         func run() async throws {
             let server = try await target.access.find()
-            let body = try await server.ask(.split(shard: shard, slot: slot))
-            let child = try NewShard(body: body)
+            let split = ClusterCalls.split(shard, slot)
+            let body = try await server.body(of: split)
+            let child = try split.output(of: body)
             FileHandle.standardError.show("splitting shard \(shard) at slot \(child.firstSlot)\n")
             for turn in 1... {
-                let shards = try ShardList(body: await server.ask(.shards)).shards
+                let shards = try await server.ask(ClusterCalls.shards()).shards
                 if shards.contains(where: { $0.shard == child.shard && $0.leader != nil }) { break }
                 try await ContinuousClock().sleep(for: .milliseconds(250))
                 guard turn.isMultiple(of: 40) else { continue }
@@ -38,7 +39,7 @@ extension Admin {
                     "still splitting after \(turn / 4) s; it needs a majority of the nodes, "
                         + "and room on their disks\n")
             }
-            try target.print(NewShard.self, body)
+            target.print(child, json: body)
         }
     }
 }

@@ -1,8 +1,8 @@
 import ArgumentParser
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
+import WireProtocol
 
 extension Admin {
     /// Where the node is, and how to show its answer.
@@ -15,14 +15,16 @@ extension Admin {
         @Flag(help: "Print the node's answer as JSON, one object a line.")
         var json = false
 
-        /// Prints the answer to a request.
-        func show(_ type: (some ShownAnswer).Type, _ request: AdminRequest) async throws {
-            try print(type, await access.find().ask(request))
+        /// Prints the answer to a call.
+        func show(_ call: ClientCall<some ShownAnswer>) async throws {
+            let body = try await access.find().body(of: call)
+            print(try call.output(of: body), json: body)
         }
 
         /// Makes a change, and prints a sentence about it or the answer's JSON.
-        func change(
-            _ request: AdminRequest, seconds: Int64 = Fetch.usualSeconds, saying sentence: String
+        func change<Output>(
+            _ request: ClientCall<Output>, seconds: Int64 = Fetch.usualSeconds,
+            saying sentence: String
         ) async throws {
             let server = try await access.find()
             let answer = try await server.answer(request, seconds: seconds)
@@ -32,28 +34,38 @@ extension Admin {
             }
             guard json else { return Swift.print(sentence.escaped) }
             Self.print(
-                json: body.isEmpty ? Data(try AdminAnswer.text(of: AdminAnswer.Done()).utf8) : body)
+                json: body.isEmpty
+                    ? Data(try OperatorJSON.text(of: OperatorJSON.Done()).utf8) : body)
         }
 
-        /// Prints the items under `key` in all pages of a list, and returns their number.
+        /// Prints the items in all pages of a list, and returns their number. With `--json`, pages
+        /// are split at `key` without the schema, which passes on fields of later versions.
         @discardableResult
-        func list(
-            _ type: (some ShownAnswer).Type, _ request: (Listing) -> AdminRequest, key: String,
-            query: String = "", heading: String? = nil
+        func list<Page: ListPage>(
+            _ request: (Listing) -> ClientCall<Page>, key: String, query: String = "",
+            heading: String? = nil, lines: (Page.Item) -> [String]
         ) async throws -> Int {
             var count = 0
-            try await access.find().forEach(key, of: request, query: query) { item in
-                if count == 0, !json, let heading { Swift.print(heading) }
-                try print(type, item)
-                count += 1
+            try await access.find().forEachPage(of: request, query: query) { page, body in
+                defer { count += page.items.count }
+                guard json else {
+                    if count == 0, !page.items.isEmpty, let heading { Swift.print(heading) }
+                    for line in page.items.flatMap(lines) { Swift.print(line.escaped) }
+                    return
+                }
+                let object = try JSONSerialization.jsonObject(with: body) as? [String: Any]
+                for item in object?[key] as? [[String: Any]] ?? [] {
+                    Self.print(
+                        json: try JSONSerialization.data(
+                            withJSONObject: item, options: [.sortedKeys, .withoutEscapingSlashes]))
+                }
             }
             if count == 0, !json { Swift.print("no \(key)") }
             return count
         }
 
         /// Prints an answer for people, or its JSON.
-        func print<Answer: ShownAnswer>(_ type: Answer.Type, _ body: Data) throws {
-            let answer = try Answer(body: body)
+        func print(_ answer: some ShownAnswer, json body: Data) {
             if json { return Self.print(json: body) }
             for line in answer.lines { Swift.print(line.escaped) }
         }

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Gateway
 import WireProtocol
 
 // The commands that take something from an account.
@@ -9,10 +8,6 @@ extension Admin.User {
     struct Keeping: ParsableArguments {
         @Flag(help: "Keep the bots' tokens and the webhooks that the account knows.")
         var keepIntegrations = false
-
-        func change(_ dismissal: Dismissal) -> AccountChange {
-            dismissal.change(sparingPrograms: keepIntegrations)
-        }
     }
 
     struct RemoveAdmin: DestroyingCommand {
@@ -36,7 +31,9 @@ extension Admin.User {
                 question: "Take the rights from \(held.name)?", destroysData: false,
                 keepsOutputClean: true,
                 perform: {
-                    try await account.change(keeping.change(.demote), saying: "is not an operator")
+                    try await account.change(
+                        AccountAdminCalls.removeOperator(account.name, keeping.keepIntegrations),
+                        saying: "is not an operator")
                 })
         }
     }
@@ -64,38 +61,7 @@ extension Admin.User {
                     + held.devices + held.invitations(),
                 question: "Reset the password?", destroysData: false, keepsOutputClean: true,
                 perform: {
-                    try await account.target.show(
-                        PasswordAnswer.self, .people(.resetPassword(account.name)))
-                })
-        }
-    }
-
-    struct RemoveSecondFactor: DestroyingCommand {
-        static let configuration: CommandConfiguration = CommandConfiguration(
-            abstract: "Turn an account's second factor off, and sign its devices out.",
-            discussion: """
-                Use it for somebody who has lost both their authenticator app and their spare \
-                codes. Make sure first that the person who asks owns the account.
-
-                Example:
-                  magpie admin user remove-second-factor bea
-                """)
-        @OptionGroup var account: Named
-        @OptionGroup var consent: Consent
-
-        func survey() async throws -> Destruction {
-            let held = try await Holdings(of: account)
-            guard held.account.hasSecondFactor else {
-                throw CommandFailure("\(held.name) has no second factor")
-            }
-            return Destruction(
-                losses: try await ["The password alone will open the account of \(held.name)."]
-                    + held.devices + held.invitations(),
-                question: "Remove the second factor?", keepsOutputClean: true,
-                perform: {
-                    try await account.target.change(
-                        .people(.removeSecondFactor(account.name)),
-                        saying: "\(account.name) has no second factor now")
+                    try await account.target.show(AccountAdminCalls.resetPassword(account.name))
                 })
         }
     }
@@ -119,7 +85,9 @@ extension Admin.User {
                 question: "Sign \(held.name) out?",
                 destroysData: false, keepsOutputClean: true,
                 perform: {
-                    try await account.change(.signOut, saying: "is signed out on all devices")
+                    try await account.change(
+                        AccountAdminCalls.signOutAccount(account.name),
+                        saying: "is signed out on all devices")
                 })
         }
     }
@@ -147,7 +115,8 @@ extension Admin.User {
                 question: "Disable \(held.name)?", destroysData: false, keepsOutputClean: true,
                 perform: {
                     try await account.change(
-                        keeping.change(.disable), saying: "is disabled and signed out")
+                        AccountAdminCalls.disableAccount(account.name, keeping.keepIntegrations),
+                        saying: "is disabled and signed out")
                 })
         }
     }
@@ -174,7 +143,8 @@ extension Admin.User {
 
         func survey() async throws -> Destruction {
             let held = try await Holdings(of: account, mayBeDeleted: true)
-            let change = keeping.change(eraseMessages ? .erase : .delete)
+            let deletion = AccountAdminCalls.deleteAccount(
+                account.name, eraseMessages, keeping.keepIntegrations)
             let what = account.name + (eraseMessages ? " and all their messages" : "")
             return Destruction(
                 losses: try await held.identity + held.devices + held.invitations()
@@ -185,9 +155,7 @@ extension Admin.User {
                 perform: {
                     // The server answers once it has been through all the account's conversations.
                     try await account.target.change(
-                        .people(
-                            .change(account.name, change)),
-                        seconds: 86_400, saying: "deleted \(what)")
+                        deletion, seconds: 86_400, saying: "deleted \(what)")
                 })
         }
     }

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Gateway
 import MagpieServer
 import WireProtocol
 
@@ -32,8 +31,8 @@ extension Admin.User {
             if name.isEmpty { throw ValidationError("the user name is empty") }
         }
 
-        func change(_ change: AccountChange, saying result: String) async throws {
-            try await target.change(.people(.change(name, change)), saying: "\(name) \(result)")
+        func change(_ call: ClientCall<AccountView>, saying result: String) async throws {
+            try await target.change(call, saying: "\(name) \(result)")
         }
     }
 
@@ -49,7 +48,7 @@ extension Admin.User {
         @OptionGroup var account: Named
 
         func run() async throws {
-            try await account.target.show(InvitationAnswer.self, .people(.handOver(account.name)))
+            try await account.target.show(InvitationCalls.handOverAccount(account.name))
         }
     }
 
@@ -67,8 +66,8 @@ extension Admin.User {
 
         func run() async throws {
             let count = try await target.list(
-                AccountLine.self, { .people(.accounts($0)) }, key: "accounts",
-                query: query ?? "", heading: AccountLine.heading)
+                { AccountAdminCalls.listAccounts($0) }, key: "accounts",
+                query: query ?? "", heading: AccountView.heading, lines: { [$0.row] })
             if query?.isEmpty == false, count == Admin.Target.pageMax {
                 say("these are the first \(count) matches: type more of the name")
             }
@@ -85,7 +84,7 @@ extension Admin.User {
         @OptionGroup var account: Named
 
         func run() async throws {
-            try await account.target.show(AccountAnswer.self, .people(.account(account.name)))
+            try await account.target.show(AccountAdminCalls.showAccount(account.name))
         }
     }
 
@@ -105,8 +104,7 @@ extension Admin.User {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            try await target.show(
-                FirstPassword.self, .addUser(name: name, displayName: displayName))
+            try await target.show(AccountAdminCalls.addAccount(name, displayName))
         }
     }
 
@@ -121,7 +119,7 @@ extension Admin.User {
 
         func run() async throws {
             let server = try await account.target.access.find()
-            let found = try AccountAnswer(body: await server.ask(.people(.account(account.name))))
+            let found = try await server.ask(AccountAdminCalls.showAccount(account.name))
             let isLockedOut = found.guestUntilMs != nil && found.devices == 0
             let result =
                 found.user.isBot && found.devices == 0
@@ -129,7 +127,7 @@ extension Admin.User {
                 : isLockedOut
                     ? "is enabled, but a guest has no password: they need a new link"
                     : found.guestUntilMs == nil ? "can sign in" : "is enabled"
-            try await account.change(.setDisabled(false), saying: result)
+            try await account.change(AccountAdminCalls.enableAccount(account.name), saying: result)
         }
     }
 
@@ -146,7 +144,8 @@ extension Admin.User {
         @OptionGroup var account: Named
 
         func run() async throws {
-            try await account.change(.setOperator(true), saying: "is an operator")
+            try await account.change(
+                AccountAdminCalls.makeOperator(account.name), saying: "is an operator")
         }
     }
 
@@ -163,7 +162,8 @@ extension Admin.User {
         @OptionGroup var account: Named
 
         func run() async throws {
-            try await account.change(.setRestricted(true), saying: "is restricted")
+            try await account.change(
+                AccountAdminCalls.restrictAccount(account.name), saying: "is restricted")
         }
     }
 
@@ -179,19 +179,20 @@ extension Admin.User {
         @OptionGroup var account: Named
 
         func run() async throws {
-            try await account.change(.setRestricted(false), saying: "is not restricted")
+            try await account.change(
+                AccountAdminCalls.unrestrictAccount(account.name), saying: "is not restricted")
         }
     }
 }
 
-extension AccountAnswer: ShownAnswer {
-    fileprivate var role: String {
+extension AccountView: ShownAnswer {
+    private var role: String {
         if user.isRestricted { return "restricted" }
         return isOperator
             ? "operator" : user.isBot ? "bot" : guestUntilMs == nil ? "member" : "guest"
     }
 
-    fileprivate var state: String {
+    private var state: String {
         user.isDeleted
             ? "deleted" : isDisabled ? "disabled" : user.isUnclaimed ? "unclaimed" : "active"
     }
@@ -208,30 +209,15 @@ extension AccountAnswer: ShownAnswer {
             "second factor": hasSecondFactor ? "on" : nil, "files": files,
         ]) + missing("files", if: usage?.isPartial == true)
     }
-}
 
-private struct AccountLine: ShownAnswer {
-    static let heading = "user                role        state     devices  name"
-    let lines: [String]
+    fileprivate static let heading = "user                role        state     devices  name"
 
-    init(json: [UInt8]) throws {
-        let account = try AccountAnswer(json: json)
-        let cells = [
-            column(account.user.handle, 20), column(account.role, 12), column(account.state, 10),
-            column("\(account.devices)", 9), account.user.displayName,
-        ]
-        lines = [cells.joined()]
+    fileprivate var row: String {
+        column(user.handle, 20) + column(role, 12) + column(state, 10) + column("\(devices)", 9)
+            + user.displayName
     }
 }
 
-extension FirstPassword: ShownAnswer {
-    var lines: [String] { shown(password, of: username) }
-}
-
-extension PasswordAnswer: ShownAnswer {
-    var lines: [String] { shown(password, of: username) }
-}
-
-private func shown(_ password: String, of username: String) -> [String] {
-    ["The password of \(username), shown this once:", "", password]
+extension AccountAdminCalls.NewPassword: ShownAnswer {
+    var lines: [String] { ["The password of \(username), shown this once:", "", password] }
 }

@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Gateway
 import WireProtocol
 
 extension Admin {
@@ -38,8 +37,7 @@ extension Admin.Webhook {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            try await target.show(
-                WebhookAnswer.self, .programs(.addWebhook(conversation, name: name)))
+            try await target.show(ProgramCalls.adminCreateWebhook(conversation, name))
         }
     }
 
@@ -54,7 +52,7 @@ extension Admin.Webhook {
 
         func run() async throws {
             try await target.list(
-                WebhookAnswer.self, { .programs(.webhooks(nil, $0)) }, key: "webhooks")
+                { ProgramCalls.adminListWebhooks($0) }, key: "webhooks", lines: \.lines)
         }
     }
 
@@ -72,28 +70,27 @@ extension Admin.Webhook {
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
-            let found = try WebhookAnswer(
-                body: await target.access.find().ask(.programs(.webhook(id))))
+            let found = try await target.access.find().ask(ProgramCalls.adminGetWebhook(id))
             return Destruction(
                 losses: ["1 webhook will be revoked."] + found.lines, question: "Revoke it?",
                 destroysData: false,
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .programs(.revokeWebhook(id, in: nil)), saying: "the webhook is revoked")
+                        ProgramCalls.adminRevokeWebhook(id), saying: "the webhook is revoked")
                 })
         }
     }
 }
 
-extension WebhookAnswer: ShownAnswer {
+extension WebhookView: ShownAnswer {
     var lines: [String] {
-        let group = webhook.title.nonEmpty ?? webhook.conversation.description
+        let group = title.nonEmpty ?? conversation.description
         let facts: [String?] = [
-            "\(webhook.name) posts to \(group)",
-            "made \(shownTime(webhook.createdAtMs))", webhook.maker.map { "by \($0.handle)" },
+            "\(name) posts to \(group)",
+            "made \(shownTime(createdAtMs))", maker.map { "by \($0.handle)" },
         ]
-        let line = "\(webhook.id)  " + facts.compactMap(\.self).joined(separator: ", ")
+        let line = "\(id)  " + facts.compactMap(\.self).joined(separator: ", ")
         return [line] + (url.map { ["Its URL, shown this once:", "", $0] } ?? [])
     }
 }

@@ -1,16 +1,15 @@
 import ChatModel
-import Gateway
 import WireProtocol
 
 /// What an account has to lose, in the sentences of a ``Destruction``.
 struct Holdings {
-    let account: AccountAnswer
+    let account: AccountView
     private let server: OperatorAccess
 
     /// Throws if there is no such account.
     init(of named: Admin.User.Named, mayBeDeleted: Bool = false) async throws {
         server = try await named.target.access.find()
-        account = try AccountAnswer(body: await server.ask(.people(.account(named.name))))
+        account = try await server.ask(AccountAdminCalls.showAccount(named.name))
         guard mayBeDeleted || !account.user.isDeleted else {
             throw CommandFailure("no such user: \(named.name) was deleted")
         }
@@ -41,29 +40,23 @@ struct Holdings {
     /// Without an operator's account, only the token on the server's machine can name one.
     func role() async throws -> [String] {
         guard account.isOperator, !account.isDisabled else { return [] }
-        var others = 0
-        try await server.forEach("accounts", of: { .people(.accounts($0)) }) { item in
-            let other = try AccountAnswer(body: item)
-            let isActive = !other.isDisabled && !other.user.isDeleted
-            if other.isOperator, isActive, other.user.id != account.user.id { others += 1 }
+        let hasOther = try await server.all(AccountAdminCalls.listAccounts).contains {
+            $0.isOperator && !$0.isDisabled && !$0.user.isDeleted && $0.user.id != account.user.id
         }
-        if others > 0 { return [] }
+        if hasOther { return [] }
         return ["\(name) is the only operator. 'magpie admin user make-admin' names another."]
     }
 
     func invitations() async throws -> [String] {
-        var count = 0
-        try await server.forEach("invites", of: { .people(.invitations($0)) }) { item in
-            if try InvitationAnswer(body: item).maker?.id == account.user.id { count += 1 }
-        }
+        let all = try await server.all(InvitationCalls.listAllInvites)
+        let count = all.count { $0.maker?.id == account.user.id }
         return count == 0 ? [] : ["\(counted(count, "invitation")) will be revoked."]
     }
 
     /// The ways in that end with a dismissal, because the account knows their secrets.
     func secrets(_ dismissal: Dismissal, _ keeping: Admin.User.Keeping) async throws -> [String] {
-        let request = InventoryRequest.secrets(account.user.id.description)
-        guard let body = try await server.askIfAllowed(.inventory(request)) else { return [] }
-        let known = try KnownSecrets(body: body)
+        let request = InventoryCalls.listKnownSecrets(account.user.id.description)
+        guard let known = try await server.askIfAllowed(request) else { return [] }
         var programs: [String] = []
         for bot in known.bots {
             let what = [
@@ -93,14 +86,14 @@ struct Holdings {
     func conversations(erasingMessages: Bool) async throws -> [String] {
         var (all, progress) = (DeletionPreview(), Progress())
         repeat {
-            let request = InventoryRequest.deletion(
-                account.user.id.description, erasesMessages: erasingMessages, cursor: all.cursor)
-            guard let body = try await server.askIfAllowed(.inventory(request)) else {
+            let request = InventoryCalls.previewDeletion(
+                account.user.id.description, erasingMessages, all.cursor)
+            guard let part = try await server.askIfAllowed(request) else {
                 return [
                     "Counting groups and messages needs the operator's token."
                 ]
             }
-            all.add(try DeletionPreview(body: body))
+            all.add(part)
             progress.show { _ in "counting: \(counted(all.messages, "message")) so far" }
         } while all.cursor != nil
         let messages = counted(all.messages, erasingMessages ? "message" : "private note")
@@ -112,6 +105,3 @@ struct Holdings {
             + (all.messages == 0 ? [] : ["\(messages)\(files) will be erased."]) + exempt
     }
 }
-
-extension DeletionPreview: ReadableAnswer {}
-extension KnownSecrets: ReadableAnswer {}

@@ -3,6 +3,7 @@ import Backup
 import ChatModel
 import Foundation
 import MagpieServer
+import WireProtocol
 
 /// `magpie backup`: makes, verifies and deletes backups.
 struct BackUp: AsyncParsableCommand {
@@ -80,6 +81,6 @@ extension BackupManifest {
 extension OperatorAccess {
     /// Returns the bytes of a ``BackupAnswer``. Blocks.
     func backUp(_ request: BackupRequest) throws -> [UInt8] {
-        try exchange("/admin/backup", request.encoded())
+        try exchange(TransferCalls.backUp(request))
     }
 }

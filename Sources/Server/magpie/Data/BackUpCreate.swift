@@ -1,10 +1,11 @@
 import ArgumentParser
 import Backup
+import Bytes
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
 import Platform
+import WireProtocol
 
 extension BackUp {
     /// `magpie backup create`: adds a backup to a place, and deletes the old ones.
@@ -68,7 +69,7 @@ extension BackUp {
         func survey() async throws -> Destruction {
             let server = try await access.find()
             // Without patience: a wrong URL is no restart.
-            _ = try await server.ask(.nodes)
+            try await server.ask(ClusterCalls.nodes())
             let data = Self.directory(of: server) ?? access.directory
             let plan = try await Blocking.run { try self.plan(for: server, beside: data) }
             var lines: [String] = []

@@ -1,8 +1,8 @@
 import ArgumentParser
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
+import Platform
 import WireProtocol
 
 /// `magpie export`: messages as JSON lines with their files, in a ZIP archive.
@@ -41,18 +41,15 @@ struct ExportCommand: AsyncParsableCommand {
 
     func run() async throws {
         let server = try await access.find()
-        var query = conversation.map { ["conversation=\($0)"] } ?? []
-        if let user {
-            let body = try await server.ask(.people(.account(user)))
-            query.append("user=\(try AccountAnswer(body: body).user.id)")
-        }
-        let attempt = UUID().uuidString.lowercased()
-        query.append("attempt=\(attempt)")
+        var reader: UserID?
+        if let user { reader = try await server.ask(AccountAdminCalls.showAccount(user)).user.id }
+        let attempt = TransferCalls.AttemptID(hash: SystemRandom().bytes(16))
         let file = out == "-" ? nil : try PartialFile(out)
         var progress = Progress()
         var diskFailure: (any Error)?
         do {
-            try await server.download("/admin/export?" + query.joined(separator: "&")) { bytes in
+            try await server.download(TransferCalls.exportAny(conversation, reader, attempt)) {
+                bytes in
                 do {
                     try file?.write(bytes) ?? FileHandle.standardOutput.write(contentsOf: bytes)
                 } catch {
@@ -68,8 +65,8 @@ struct ExportCommand: AsyncParsableCommand {
             var reason = "\(error)"
             if let failure = diskFailure ?? error as? CocoaError {
                 reason = "\(out) cannot be written: \(failure.localizedDescription)"
-            } else if let told = await Self.reason(for: attempt, at: server) {
-                reason = told.escaped
+            } else if let told = try? await server.ask(TransferCalls.getExportFailure(attempt)) {
+                reason = told.reason.escaped
             } else if progress.bytes > 0 {
                 reason =
                     "the connection to \(server.url) broke off after \(sized(progress.bytes)); "
@@ -78,13 +75,5 @@ struct ExportCommand: AsyncParsableCommand {
             throw CommandFailure("the export failed: \(reason)")
         }
         if file != nil { print("\(out): \(sized(progress.bytes))") }
-    }
-
-    /// Why the server has broken an export off; nil if it has not, or is away.
-    private static func reason(for attempt: String, at server: OperatorAccess) async -> String? {
-        guard let body = try? await server.ask("/admin/export/failures/\(attempt)") else {
-            return nil
-        }
-        return (try? JSONDecoder().decode([String: String].self, from: body))?["reason"]
     }
 }

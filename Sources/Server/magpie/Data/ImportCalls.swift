@@ -1,6 +1,5 @@
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
 import Platform
 import WireProtocol
@@ -8,11 +7,11 @@ import WireProtocol
 /// The calls of `magpie import`. They block.
 extension OperatorAccess {
     func ask(import request: ImportRequest) throws -> ImportAnswer {
-        try ImportAnswer(unpacking: patiently { try exchange("/admin/import", request.encoded()) })
+        try patiently { try exchange(TransferCalls.importBatch(request)) }
     }
 
     func user(named name: String) throws -> UserView {
-        try AccountAnswer(body: Blocking.wait { try await ask(.people(.account(name))) }).user
+        try Blocking.wait { try await ask(AccountAdminCalls.showAccount(name)) }.user
     }
 
     /// Founds a conversation if it is new, and adds those who have never been its members.
@@ -52,9 +51,8 @@ extension OperatorAccess {
     func members(of id: ConversationID) throws -> [UserID: MemberFacts] {
         var (members, cursor) = ([UserID: MemberFacts](), String?.none)
         repeat {
-            let request = AdminRequest.inventory(.members(id, Listing(cursor: cursor, limit: 200)))
-            let body = try Blocking.wait { try await ask(request) }
-            let page = try JSONDecoder().decode(MemberList.self, from: body)
+            let request = InventoryCalls.showMembers(id, Listing(cursor: cursor, limit: 200))
+            let page = try Blocking.wait { try await ask(request) }
             for member in page.members {
                 if let user = UserID(member.id) { members[user] = member }
             }

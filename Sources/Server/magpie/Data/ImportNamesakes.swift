@@ -1,7 +1,6 @@
 import ChatImport
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
 import Platform
 import WireProtocol
@@ -80,11 +79,9 @@ struct ImportNamesakes {
     /// All accounts that `--as` can name.
     private func users() throws -> [UserView] {
         try Blocking.wait { [server] in
-            var users: [UserView] = []
-            try await server.forEach("accounts", of: { .people(.accounts($0)) }) {
-                users.append(try AccountAnswer(body: $0).user)
+            try await server.all(AccountAdminCalls.listAccounts).map(\.user).filter {
+                !$0.isBot && !$0.isGuest
             }
-            return users.filter { !$0.isBot && !$0.isGuest }
         }
     }
 
@@ -112,10 +109,9 @@ struct ImportNamesakes {
         guard let id = try conversation(accounts.groupKey(source.key), peer: nil) else {
             return false
         }
-        let body = try Blocking.wait { [server] in
-            try await server.ask(.inventory(.conversation(id)))
+        return try Blocking.wait { [server] in
+            try await server.ask(InventoryCalls.showConversation(id)).messageCount > 0
         }
-        return try JSONDecoder().decode(ConversationFacts.self, from: body).messageCount > 0
     }
 
     private func conversation(_ key: String, peer: String?) throws -> ConversationID? {
@@ -133,10 +129,8 @@ struct ImportNamesakes {
     {
         var cursor: String?
         repeat {
-            let request = AdminRequest.inventory(
-                .conversations(of: username, Listing(cursor: cursor)))
-            let body = try Blocking.wait { [server] in try await server.ask(request) }
-            let page = try JSONDecoder().decode(ConversationList.self, from: body)
+            let request = InventoryCalls.listAccountConversations(username, Listing(cursor: cursor))
+            let page = try Blocking.wait { [server] in try await server.ask(request) }
             guard page.partial != true else {
                 throw CommandFailure("a shard is down: see 'magpie admin status'")
             }

@@ -1,5 +1,7 @@
 import ChatImport
+import ChatModel
 import Foundation
+import WireProtocol
 
 /// Which groups of an import are open, and how that is told to the operator.
 ///
@@ -52,10 +54,7 @@ struct ImportOpenness {
             "\(start) Those that are new here become open groups: everybody but guests can join "
                 + "them and read them from the first message, also the export's former members."
         ]
-        struct Registration: Decodable { let mode: String }
-        if let body = try await server?.ask("/v1/registration"),
-            try JSONDecoder().decode(Registration.self, from: body).mode == "open"
-        {
+        if try await server?.ask(SignInCalls.getRegistration()).needsInvitation == false {
             lines.append(
                 "Anyone who reaches this server can sign up, and so read them. To prevent that, "
                     + "first run 'magpie admin settings --invitation-required yes'.")

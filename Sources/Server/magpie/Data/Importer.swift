@@ -2,9 +2,9 @@ import Bytes
 import ChatImport
 import ChatModel
 import Foundation
-import Gateway
 import MagpieServer
 import Platform
+import WireProtocol
 
 /// Sends an export to a server, a batch of messages at a time. It asks first which of them are new,
 /// so a second run uploads nothing. Blocks.
@@ -280,7 +280,7 @@ final class Importer {
             let blob = try patiently {
                 let reader = try export.open(file)
                 return try server.upload(
-                    "/admin/import/files?user=\(user)", type: file.type, size: file.size,
+                    TransferCalls.importFile(user), type: file.type, size: file.size,
                     next: reader.next)
             }
             (fileCount, progress.bytes) = (fileCount + 1, progress.bytes + file.size)

@@ -33,7 +33,8 @@ import Testing
 
     @Test mutating func anyRepeatOfAnIDIsADuplicateEvenUnderAStaleKeyEpoch() throws {
         try world.change(.send(.encrypted(under: 1)), by: ann, in: group, cid: 2)
-        try world.run(.conversation(.changeMembers(conversation: group, by: bob, users: [bob], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: bob, users: [bob], role: nil)))
         for (cid, seq) in [(1, 3), (2, 5)] as [(UInt64, EntrySequence)] {
             let again = MessageChange.send(.encrypted(under: 9, filling: 1))
             guard case .sent(let sent) = try world.change(again, by: ann, in: group, cid: cid)

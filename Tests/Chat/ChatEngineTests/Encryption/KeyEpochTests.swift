@@ -78,11 +78,14 @@ import Testing
         let large = try world.group(users, number: 7)
         let hundred = Array(users.prefix(100))
         #expect(try world.run(world.keyEpoch(in: large, by: ann, for: hundred)).code == .conflict)
-        try world.run(.conversation(.changeMembers(conversation: large, by: ann, users: [users[100]], role: nil)))
+        try world.run(
+            .conversation(
+                .changeMembers(conversation: large, by: ann, users: [users[100]], role: nil)))
         try world.renew(large, by: ann)
         let back = Command.encryption(.addMember(large, by: ann, user: users[100], .member))
         #expect(try world.run(back).code == .conflict)
-        try world.run(.conversation(.changeMembers(conversation: large, by: bob, users: [bob], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: large, by: bob, users: [bob], role: nil)))
         #expect(try world.run(back) == .done)
     }
 
@@ -100,7 +103,8 @@ import Testing
     @Test mutating func pagesHaveWhatListsTheAskerAndForMembersTheNewest() throws {
         for _ in 1...25 { try world.renew(group, by: ann) }
         #expect(try numbers(for: bob) == (Array(1...25), false))
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: [bob], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ann, users: [bob], role: nil)))
         try world.renew(group, by: ann)
         #expect(try numbers(for: ann) == (Array(1...25), true))
         #expect(try numbers(for: ann, after: 25) == ([26], false))
@@ -115,7 +119,9 @@ import Testing
     }
 
     @Test mutating func aSharedKeyReplacesOnlyThatOfItsGiver() throws {
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: [carl], role: .member)))
+        try world.run(
+            .conversation(
+                .changeMembers(conversation: group, by: ann, users: [carl], role: .member)))
         try world.renew(group, by: ann)
         for (giver, key) in [(ann, 7), (carl, 8), (ann, 9)] as [(UserID, UInt8)] {
             let shared = SharedKeys(user: bob, keys: [.init(keyEpoch: 1, key: [key])])

@@ -64,16 +64,22 @@ import Testing
         case 12: try world.submit(.erase(seq), by: sender, in: group)
         case 13: try world.run(.mark(conversation: group, user: user, delivered: 0, read: seq))
         case 14 where user != users[0]:
-            try world.run(.conversation(.changeMembers(conversation: group, by: user, users: [user], role: nil)))
+            try world.run(
+                .conversation(
+                    .changeMembers(conversation: group, by: user, users: [user], role: nil)))
         case 14, 15, 16:
             try world.run(
-                .conversation(.changeMembers(conversation: group, by: users[0], users: [user], role: .member)))
+                .conversation(
+                    .changeMembers(conversation: group, by: users[0], users: [user], role: .member))
+            )
         case 17:
             world.nowMs += 15 * 60_000
             let due = try world.ask.dueRanges(in: group, received: 0, wallMs: world.nowMs)
             _ = try world.run(due.map(\.command))
         case 18:
-            try world.run(.conversation(.setRule(conversation: group, by: users[0], .openHistory(seq % 2 == 0))))
+            try world.run(
+                .conversation(
+                    .setRule(conversation: group, by: users[0], .openHistory(seq % 2 == 0))))
         default: world.engine = ChatEngine(shard: world.engine.shard, limits: world.limits)
         }
     }

@@ -83,9 +83,11 @@ extension ChatEngineModelTests {
     private func compareAccount(
         _ user: UserID, _ person: DumbChat.Person, _ world: World, _ hint: Comment
     ) throws {
-        var view = try #require(try world.ask.accountView(user), hint)
-        view.account.choreDueMs = nil
-        #expect(view.account == person.account, hint)
+        let view = try #require(try world.ask.accountView(user), hint)
+        var account = try world.ask.account(user)
+        account.choreDueMs = nil
+        #expect(account == person.account, hint)
+        #expect(view.isOperator == account.isOperator, hint)
         var shown = UserView(
             id: user, username: person.name, displayName: person.shownName, avatar: "")
         (shown.isGuest, shown.isDeleted) = (person.account.isGuest, person.account.isDeleted)

@@ -109,11 +109,13 @@ struct CommandSource {
         let user = oneIn(5) ? owner ?? users[0] : pick(users)
         if oneIn(group == nil ? 5 : 50) {
             let members = users.filter { $0 != user && oneIn(2) }
-            return .conversation(.createGroup(
-                NewGroup(conversation: id, creator: user, members: members, title: "t")))
+            return .conversation(
+                .createGroup(
+                    NewGroup(conversation: id, creator: user, members: members, title: "t")))
         }
         if let gone = users.first(where: { group?.members[$0]?.leftAt != nil && oneIn(80) }) {
-            return .conversation(.changeMembers(conversation: id, by: user, users: [gone], role: nil))
+            return .conversation(
+                .changeMembers(conversation: id, by: user, users: [gone], role: nil))
         }
         if oneIn(20), let seq = group?.messages(of: user).last {
             cid += 1
@@ -132,15 +134,17 @@ struct CommandSource {
     private mutating func ofMembers(_ id: ConversationID, by user: UserID) -> Command {
         switch number(0...11) {
         case 0...1:
-            return .conversation(.changeMembers(
-                conversation: id, by: user, users: [pick(users), pick(users)],
-                role: pick([Role.member, .member, .admin, .owner])))
+            return .conversation(
+                .changeMembers(
+                    conversation: id, by: user, users: [pick(users), pick(users)],
+                    role: pick([Role.member, .member, .admin, .owner])))
         case 2...3:
             let gone = oneIn(2) ? user : pick(users)
             if gone == user, oneIn(2) {
                 return .people(.leave(id, user, heirs: [pick(users), pick(users)]))
             }
-            return .conversation(.changeMembers(conversation: id, by: user, users: [gone], role: nil))
+            return .conversation(
+                .changeMembers(conversation: id, by: user, users: [gone], role: nil))
         case 4: return .conversation(.setTitle(conversation: id, by: user, title: pick(Self.names)))
         case 5...7:
             let rules: [GroupRule] = [

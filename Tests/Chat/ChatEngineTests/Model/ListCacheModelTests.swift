@@ -108,8 +108,9 @@ private struct Story {
     private mutating func command(in id: ConversationID) throws -> Command {
         let (owner, user, other) = (users[0], pick(users), pick(Array(users[1...])))
         guard let head = try ask(leader).changed(id, asker: owner)?.head else {
-            return .conversation(.createGroup(
-                NewGroup(conversation: id, creator: owner, members: [other], title: "")))
+            return .conversation(
+                .createGroup(
+                    NewGroup(conversation: id, creator: owner, members: [other], title: "")))
         }
         let (seq, cid) = (1 + random.next() % head, Make.cid(random.next()))
         let (author, content) = (Author(user: user, cid: cid), MessageContent(text: "x"))
@@ -120,7 +121,8 @@ private struct Story {
             .message(in: id, peer: nil, by: author, .send(content)),
             .message(in: id, peer: nil, by: Author(user: owner, cid: cid), .send(content)),
             .message(in: id, peer: nil, by: Author(user: owner, cid: cid), .erase(seq)),
-            .conversation(.changeMembers(conversation: id, by: owner, users: [other], role: .member)),
+            .conversation(
+                .changeMembers(conversation: id, by: owner, users: [other], role: .member)),
             .conversation(.changeMembers(conversation: id, by: owner, users: [other], role: nil)),
             .conversation(.setTitle(conversation: id, by: owner, title: "\(seq)")),
             .mark(conversation: id, user: user, delivered: head, read: seq),

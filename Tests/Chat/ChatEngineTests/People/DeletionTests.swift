@@ -21,7 +21,8 @@ import Testing
 
     @Test("No row keeps a name, a draft or a message, though the group had not reached the list")
     mutating func nothingLeft() throws {
-        try world.run(.user(.updateProfile(user: anna, change: ProfileChange(displayName: "A canary"))))
+        try world.run(
+            .user(.updateProfile(user: anna, change: ProfileChange(displayName: "A canary"))))
         try world.run(.user(.openDevice(user: anna, device: Make.device(5), name: "canary")))
         try world.send("canary", by: anna, to: group)
         var own = OwnSettings()
@@ -52,7 +53,9 @@ import Testing
             try world.run(
                 .people(.join(late, Admission(group, .invitation(by: nil)), isGuest: false)))
             try world.send("x", by: late, to: group)
-            try world.run(.conversation(.changeMembers(conversation: group, by: late, users: [late], role: nil)))
+            try world.run(
+                .conversation(
+                    .changeMembers(conversation: group, by: late, users: [late], role: nil)))
         }
         try world.run(.people(.eraseMessages(group, of: late)))
         #expect(world.told.count == 2)
@@ -101,7 +104,8 @@ import Testing
 
     @Test("Members who were away hear of a deleted account, though it has left their group")
     mutating func formerMember() throws {
-        try world.run(.conversation(.changeMembers(conversation: group, by: anna, users: [anna], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: anna, users: [anna], role: nil)))
         try world.workOff()
         #expect(try world.ask.acquaintances(of: bert, among: [anna]) == [])
         try deleteAnna()

@@ -62,7 +62,9 @@ import Testing
             let (pair, id) = (Make.names.newPair(user, asker), Make.conversation(UInt64(number)))
             try shards.run([
                 .people(.relate(pair: pair, by: user, peer: asker, .friend(true))),
-                .conversation(.createGroup(NewGroup(conversation: id, creator: user, members: [], title: "Same"))),
+                .conversation(
+                    .createGroup(
+                        NewGroup(conversation: id, creator: user, members: [], title: "Same"))),
                 .conversation(.setRule(conversation: id, by: user, .open(true))),
             ])
         }

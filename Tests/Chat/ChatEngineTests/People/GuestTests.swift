@@ -20,7 +20,9 @@ import Testing
         try world.run(.people(.admit(new, account)))
         try world.doChores(of: guest)
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member))
+        )
         try world.workOff()
     }
 
@@ -54,10 +56,13 @@ import Testing
     @Test("A guest inherits a group last, and cannot open it")
     mutating func heir() throws {
         for (user, role) in zip(users, [Role.member, .owner]) {
-            try world.run(.conversation(.changeMembers(conversation: group, by: user, users: [user], role: nil)))
+            try world.run(
+                .conversation(
+                    .changeMembers(conversation: group, by: user, users: [user], role: nil)))
             #expect(try world.ask.conversation(group, asker: guest)?.role == role)
         }
-        let opened = try world.run(.conversation(.setRule(conversation: group, by: guest, .open(true))))
+        let opened = try world.run(
+            .conversation(.setRule(conversation: group, by: guest, .open(true))))
         #expect(opened.code == .permissionDenied)
     }
 }

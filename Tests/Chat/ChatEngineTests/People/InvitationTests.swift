@@ -74,7 +74,8 @@ import Testing
         let group = try world.group(users)
         let maker = users[1]
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [maker], role: .admin)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [maker], role: .admin)))
         try world.change(.letMembersInvite(true))
         let id = try invite(by: maker) { $0.conversation = group }
         _ = try invite(by: users[0])
@@ -85,8 +86,10 @@ import Testing
             .people(.server(.letMembersInvite(false))),
             .people(.account(maker, .setDisabled(true))),
             .people(.account(maker, .delete(erasesMessages: false))),
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [maker], role: .member)),
-            .conversation(.changeMembers(conversation: group, by: maker, users: [maker], role: nil)),
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [maker], role: .member)),
+            .conversation(
+                .changeMembers(conversation: group, by: maker, users: [maker], role: nil)),
         ]
         let before = world
         for end in ends {

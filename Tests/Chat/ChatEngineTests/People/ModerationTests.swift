@@ -44,7 +44,8 @@ import Testing
     mutating func adminsFirst(level: ShardLevel) throws {
         world.level = level
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[3]], role: .admin)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[3]], role: .admin)))
         try world.run(leave(users[0]))
         #expect(try owners() == [level == .third ? "user4" : "user2"])
     }

@@ -24,7 +24,8 @@ import Testing
         ]
         let rules = [GroupRule.open(true), .adminsOnly(true)]
         let commands =
-            people.map(Command.people) + rules.map { .conversation(.setRule(conversation: group, by: user, $0)) }
+            people.map(Command.people)
+            + rules.map { .conversation(.setRule(conversation: group, by: user, $0)) }
         let before = world.rows
         #expect(try world.run(commands).allSatisfy { $0 == .refused(.olderNodes) })
         #expect(world.rows == before)
@@ -71,7 +72,8 @@ import Testing
         #expect(try world.ask.accounts(Listing()).items == [])
         world.level = .second
         try world.change(users[0], .delete(erasesMessages: false))
-        try world.run(.user(.updateProfile(user: users[1], change: ProfileChange(displayName: "Some"))))
+        try world.run(
+            .user(.updateProfile(user: users[1], change: ProfileChange(displayName: "Some"))))
         let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
         var next: [UInt8]?
         for count in [64, 64, 20] {

@@ -62,7 +62,9 @@ import Testing
         wrong[2].seq = .max
         (wrong[3].user, wrong[3].seq) = (users[0], 1)
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member)))
+            .conversation(
+                .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
+        )
         try world.send("later", by: users[1], to: group)
         #expect(try wrong.compactMap(world.ask.reports.message) == [])
     }

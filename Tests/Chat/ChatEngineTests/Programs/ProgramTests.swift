@@ -15,8 +15,9 @@ extension World {
     mutating func add(_ bot: UserID, to group: ConversationID, as role: Role = .member) throws
         -> CommandResult
     {
-        let add = Command.conversation(.changeMembers(
-            conversation: group, by: Make.user(1), users: [bot], role: role))
+        let add = Command.conversation(
+            .changeMembers(
+                conversation: group, by: Make.user(1), users: [bot], role: role))
         return try run(add.with(bots: [bot]))
     }
 }
@@ -58,7 +59,8 @@ extension World {
         #expect(try bots() == [])
         try world.add(bot, to: group)
         #expect(try bots() == [bot])
-        try world.run(.conversation(.changeMembers(conversation: group, by: ada, users: [bot], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ada, users: [bot], role: nil)))
         #expect(try bots() == [])
         #expect(try world.ask.seatsWithNews(of: nil, after: nil, limit: 9).seats == [])
     }
@@ -85,7 +87,8 @@ extension World {
         try world.add(bot, to: group, as: .admin)
         #expect(try world.run(.people(.nameOwner(group, bot))).code == .conflict)
         try world.run(.program(.addWebhook(group, Make.user(4), by: ada)))
-        try world.run(.conversation(.changeMembers(conversation: group, by: ada, users: [ada], role: nil)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ada, users: [ada], role: nil)))
         #expect(try world.ask.audience(of: group)?.members == [])
         #expect(world.told.map(\.entry.seq) == [4, 5, 6])
     }

@@ -71,14 +71,18 @@ import Testing
         case 17: try world.submit(.erase(entry.seq), by: entry.from, in: room)
         case 18...25: try mark(entry, by: user)
         case 26 where user != users[0] && number(0...1) == 0:
-            try world.run(.conversation(.changeMembers(conversation: room, by: user, users: [user], role: nil)))
+            try world.run(
+                .conversation(
+                    .changeMembers(conversation: room, by: user, users: [user], role: nil)))
         case 26, 27:
             try world.run(
-                .conversation(.changeMembers(conversation: room, by: users[0], users: [user], role: .member)))
+                .conversation(
+                    .changeMembers(conversation: room, by: users[0], users: [user], role: .member)))
         case 28: try expire()
         default:
             try world.run(
-                .conversation(.setRule(conversation: room, by: users[0], .openHistory(number(0...2) == 0))))
+                .conversation(
+                    .setRule(conversation: room, by: users[0], .openHistory(number(0...2) == 0))))
             world.engine = ChatEngine(shard: world.engine.shard, limits: world.limits)
         }
     }

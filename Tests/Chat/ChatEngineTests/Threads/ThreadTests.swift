@@ -91,7 +91,9 @@ import Testing
     @Test("A newcomer writes in a thread whose root they cannot read, once they can read a reply")
     mutating func newcomer() throws {
         try world.reply(to: root, by: ben, in: group)
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: [dan], role: .member)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ann, users: [dan], role: .member))
+        )
         #expect(throws: Stop.self) { try world.reply(to: root, by: dan, in: group) }
         #expect(try refusal { try world.ask.thread(root, in: group, asker: dan) } == .notFound)
         let seen = try world.reply(to: root, by: cleo, in: group)
@@ -138,7 +140,9 @@ import Testing
         }
         try world.reply(to: root, by: ben, in: group)
         let (few, others) = (try writes(), (10..<60).map(Make.user))
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: others, role: .member)))
+        try world.run(
+            .conversation(
+                .changeMembers(conversation: group, by: ann, users: others, role: .member)))
         try world.reply(to: root, by: ben, in: group, naming: others)
         #expect(try writes() == few)
     }
@@ -199,8 +203,10 @@ import Testing
     mutating func openPast() throws {
         let late = Make.user(5)
         try world.run(
-            .conversation(.changeMembers(conversation: group, by: ann, users: [dan, late], role: .member)))
-        try world.run(.conversation(.changeMembers(conversation: group, by: late, users: [late], role: nil)))
+            .conversation(
+                .changeMembers(conversation: group, by: ann, users: [dan, late], role: .member)))
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: late, users: [late], role: nil)))
         #expect(
             try world.run(.conversation(.setRule(conversation: group, by: ben, .openPast))).code
                 == .permissionDenied)
@@ -209,7 +215,9 @@ import Testing
         #expect(world.told.map(\.entry.body) == [.settings(title: nil, rule: .openPast)])
         #expect(try world.text(group, root, asker: dan) == "hello")
         #expect(try world.text(group, root, asker: late) == nil)
-        try world.run(.conversation(.changeMembers(conversation: group, by: ann, users: [late], role: .member)))
+        try world.run(
+            .conversation(
+                .changeMembers(conversation: group, by: ann, users: [late], role: .member)))
         #expect(try world.text(group, root, asker: late) == "hello")
         #expect(try world.counts(of: dan, in: group) == [0, 0, 0, 0])
     }

@@ -2,6 +2,7 @@ import ChatEngine
 import ChatMedia
 import ChatModel
 import FanOut
+import NodeFeatures
 import Platform
 import RaftCore
 import Replication
@@ -66,13 +67,13 @@ struct ContactTests {
         cluster.pass(seconds: 10)
         #expect(Self.voters(cluster, seenBy: 1).allSatisfy { $0 == [1, 2, 3] })
         #expect(
-            try #require(cluster.call(3) { $0.ports.signIns.devices(Self.somebody, answer: $1) })
+            try #require(cluster.call(3) { $0.signIns.devices(Self.somebody, answer: $1) })
                 .get().isEmpty)
         node.ports.sockets.tell(.detach(isClean: true), from: socket)
         #expect(cluster.run { cluster.node(1)?.store.cluster.map.nodes.map(\.number) == [1, 2] })
         // Nobody waits for an answer that can't come.
         let before = cluster.scheduler.clock.monotonicNanoseconds()
-        let late = cluster.call(3) { $0.ports.signIns.devices(Self.somebody, answer: $1) }
+        let late = cluster.call(3) { $0.signIns.devices(Self.somebody, answer: $1) }
         #expect(throws: ServiceError.self) { try late?.get() }
         #expect(cluster.scheduler.clock.monotonicNanoseconds() - before < 100_000_000)
     }

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeFeatures
 import Replication
 import Session
 import ShardStore
@@ -27,7 +28,7 @@ import Testing
         let node = try #require(cluster.node(leader))
         let request = ChangeRequest.send(.init(text: "x"), to: .user(bob.user.id), cid: 2)
         let sent = try #require(
-            cluster.call(leader) { $0.ports.changes.submit(request, by: ann.identity, answer: $1) }?
+            cluster.call(leader) { $0.changes.submit(request, by: ann.identity, answer: $1) }?
                 .sent)
         cluster.scheduler.runUntilIdle()
 
@@ -36,7 +37,7 @@ import Testing
             for cid in cids {
                 let request = ChangeRequest.send(
                     .init(text: "x"), to: .conversation(sent.conversation), cid: cid)
-                node.ports.changes.submit(request, by: ann.identity) { answer in
+                node.changes.submit(request, by: ann.identity) { answer in
                     seqs.change { $0.append(answer.sent?.seq) }
                 }
                 cluster.scheduler.runUntilIdle()

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeFeatures
 import Platform
 import Replication
 import Session
@@ -91,7 +92,7 @@ private final class WorkClock: Clock, @unchecked Sendable {
         // A change of leaders may lose a message, which a client then sends again.
         for attempt in 0..<10 where answer?.sent == nil {
             if attempt > 0 { world.pass(seconds: 1) }
-            answer = world.call(1) { $0.ports.changes.submit(request, by: ann, answer: $1) }
+            answer = world.call(1) { $0.changes.submit(request, by: ann, answer: $1) }
         }
         let sent = try #require(answer?.sent, "\(String(describing: answer)) at \(state)")
         texts[sent.conversation, default: []].append("\(count)")
@@ -128,7 +129,7 @@ private final class WorkClock: Clock, @unchecked Sendable {
         var entries: [Entry] = []
         while true {
             let page = try world.call(node) {
-                $0.ports.conversations.page(
+                $0.conversations.page(
                     room, .after(entries.last?.seq ?? 0), limit: 200, for: ann, answer: $1)
             }?.get()
             guard let page, !page.entries.isEmpty else { return entries.compactMap(\.text) }

@@ -1,4 +1,5 @@
 import ChatModel
+import NodeFeatures
 import Session
 import Simulation
 import Testing
@@ -13,13 +14,13 @@ import Testing
         let proof = AuthProof.token(try cluster.register("ann").token)
         func identity(reading scope: ReadScope?) throws -> Identity {
             let answer = cluster.call(2) {
-                $0.ports.signIns.authenticate(proof, reading: scope, answer: $1)
+                $0.signIns.authenticate(proof, reading: scope, answer: $1)
             }
             return try #require(answer).get()
         }
         let socket = try identity(reading: nil)
         let founded = cluster.call(1) {
-            $0.ports.changes.submit(
+            $0.changes.submit(
                 .createGroup(members: [], title: "t", cid: nil), by: socket, answer: $1)
         }
         let group = try #require(founded?.conversation)
@@ -28,7 +29,7 @@ import Testing
         cluster.kill(3)
         func page(for identity: Identity) -> PageView? {
             let page = cluster.call(2) {
-                $0.ports.conversations.page(group, .newest, limit: 1, for: identity, answer: $1)
+                $0.conversations.page(group, .newest, limit: 1, for: identity, answer: $1)
             }
             return try? page?.get()
         }
@@ -44,7 +45,7 @@ import Testing
         cluster.kill(3)
         let file = MediaReference(blob: BlobID(high: 1, low: 2), name: "a\nb", type: "", size: 0)
         let send = ChangeRequest.send(.init(text: "", media: [file]), to: .user(ann.user), cid: 1)
-        let answer = cluster.call(2) { $0.ports.changes.submit(send, by: ann, answer: $1) }
+        let answer = cluster.call(2) { $0.changes.submit(send, by: ann, answer: $1) }
         let error = #expect(throws: ServiceError.self) { try answer?.get() }
         #expect(error?.code == .invalidArgument)
     }

@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
 import LSMTree
+import NodeFeatures
 import Replication
 import Session
 import Simulation
@@ -29,7 +30,7 @@ import Testing
         try #require(world.runUntilReady())
         let (ann, bob) = (try world.register("ann").identity, try world.register("bob").identity)
         let first = ChangeRequest.send(.init(text: "first"), to: .user(bob.user), cid: 1)
-        let sent = world.call(1) { $0.ports.changes.submit(first, by: ann, answer: $1) }?.sent
+        let sent = world.call(1) { $0.changes.submit(first, by: ann, answer: $1) }?.sent
         (self.ann, self.bob, room) = (ann, bob, try #require(sent).conversation)
         for shard in [0, 1] as [UInt32] {
             try world.call(1) { $0.placements.transfer(shard: shard, to: 1, answer: $1) }?.get()
@@ -58,7 +59,7 @@ import Testing
 
     private func head(on node: NodeNumber) throws -> EntrySequence? {
         try world.call(node) {
-            $0.ports.conversations.page(room, .after(0), limit: 200, for: bob, answer: $1)
+            $0.conversations.page(room, .after(0), limit: 200, for: bob, answer: $1)
         }?.get().entries.last?.seq
     }
 

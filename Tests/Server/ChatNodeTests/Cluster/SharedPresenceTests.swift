@@ -1,9 +1,11 @@
 import ChatEngine
 import ChatModel
 import FanOut
+import Routing
 import Session
 import ShardStore
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import ClusterControl
@@ -82,11 +84,13 @@ import Testing
             cluster.pass(seconds: 10)
             if blocks {
                 _ = cluster.call(1) {
-                    $0.ports.people.people(.relate(bob.user, .block(true)), by: ann, answer: $1)
+                    $0.routes.call(PeopleCalls.addBlock, bob.user, by: ann, answer: $1)
                 }
             } else {
                 let hide = ProfileRequest(isLastSeenVisible: false)
-                _ = cluster.call(1) { $0.ports.profiles.updateProfile(ann, hide, answer: $1) }
+                _ = cluster.call(1) {
+                    $0.routes.call(ProfileCalls.updateMe, hide, by: ann, answer: $1)
+                }
             }
             home.ports.sockets.tell(.refreshPresence(isActive: false), from: socket(9))
             // The first barrier gives up within this time.
@@ -107,7 +111,7 @@ import Testing
         cluster.kill(2)
         cluster.boot(2)
         let views = cluster.call(2) {
-            $0.ports.presence.presence(of: [ann.user], for: ann, answer: $1)
+            $0.routes.call(ProfileCalls.getPresence, [ann.user], by: ann, answer: $1)
         }
         #expect(try views?.get().first?.state == .online)
     }

@@ -2,6 +2,7 @@ import Bytes
 import ChatEngine
 import ChatModel
 import LSMTree
+import NodeFeatures
 import Platform
 import Session
 import Simulation
@@ -307,7 +308,7 @@ struct DiskTests {
         #expect(stage.world.failure == nil)
         let page = stage.world.call { (node, answer: @escaping Answer<PageView>) in
             guard let conversation = stage.conversation else { return }
-            node.ports.conversations.page(
+            node.conversations.page(
                 conversation, .after(0), limit: 10, for: stage.ann, answer: answer)
         }
         #expect(page?.error?.code == .internal)

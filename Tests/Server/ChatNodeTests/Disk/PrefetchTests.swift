@@ -39,8 +39,9 @@ struct PrefetchTests {
     func warms() throws {
         var tree = try open()
         var engine = ChatEngine(shard: 1)
-        let founding = Command.conversation(.createGroup(
-            NewGroup(conversation: group, creator: ann, members: [], title: "")))
+        let founding = Command.conversation(
+            .createGroup(
+                NewGroup(conversation: group, creator: ann, members: [], title: "")))
         let first = CommandBatch(stampMs: 1_000, level: .newest, [founding, send(1), send(2)])
         tree.apply(try engine.apply(first, view: tree.snapshot()).batch)
         tree.cut(state: []) { _ in }

@@ -1,9 +1,12 @@
 import ChatModel
 import FanOut
+import NodeFeatures
 import Platform
+import Routing
 import Session
 import Simulation
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import ClusterControl
@@ -67,8 +70,8 @@ import Testing
         let bob = try #require(world.register("bob"))
         func list(_ identity: Identity) -> ServiceError? {
             let list = world.call {
-                $0.ports.conversations.conversations(
-                    for: identity, haveLeft: false, cursor: nil, limit: 10, answer: $1)
+                $0.routes.call(
+                    ConversationCalls.listConversations, (false, nil, 10), by: identity, answer: $1)
             }
             return list?.error
         }
@@ -82,7 +85,7 @@ import Testing
         #expect(list(bob) == nil)
         #expect(world.node?.reports.refusals.first { $0.limit == "work" }?.count == 1)
         // A thief may keep the account busy: its owner can still sign them out.
-        let devices = world.call { $0.ports.signIns.devices(ann, answer: $1) }
+        let devices = world.call { $0.signIns.devices(ann, answer: $1) }
         #expect((try? devices?.get())?.count == 1)
         world.pass(.milliseconds(Int64(try #require(refusal?.retryAfterMs))))
         #expect(list(ann) == nil)

@@ -1,4 +1,5 @@
 import ChatModel
+import NodeFeatures
 import Session
 import Simulation
 import Testing
@@ -37,7 +38,7 @@ import Testing
         for name in names {
             let request = SignInRequest(
                 username: name, password: "12345678", deviceName: "test", network: network)
-            world.node?.ports.signIns.signIn(request) { result in
+            world.node?.signIns.signIn(request) { result in
                 codes.change { $0.append(result.error?.code) }
             }
         }
@@ -97,7 +98,7 @@ import Testing
         let answers = Box(0)
         for cid in 0..<10 as Range<UInt64> {
             let send = ChangeRequest.send(.init(text: "hello"), to: .conversation(group), cid: cid)
-            world.node?.ports.changes.submit(send, by: ann) { _ in answers.change { $0 += 1 } }
+            world.node?.changes.submit(send, by: ann) { _ in answers.change { $0 += 1 } }
         }
         world.stop()
         #expect(answers.value == 10)

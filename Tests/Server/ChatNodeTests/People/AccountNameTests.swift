@@ -1,6 +1,9 @@
 import ChatModel
+import NodeFeatures
+import Routing
 import Session
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 
@@ -13,13 +16,15 @@ struct AccountNameTests {
         #expect(world.register("ANNA") == nil, "it is taken")
         let request = SignInRequest(
             username: "Ａｎｎａ ", password: "a good password", deviceName: "", network: "")
-        let signedIn = try #require(world.call { $0.ports.signIns.signIn(request, answer: $1) })
+        let signedIn = try #require(world.call { $0.signIns.signIn(request, answer: $1) })
             .get()
         #expect(signedIn.user.id == anna.user && signedIn.user.username == "anna")
         let found = try #require(
-            world.call { $0.ports.profiles.user(named: "aNNa", for: anna, answer: $1) }
+            world.call {
+                $0.routes.call(ProfileCalls.findUsers, .named("aNNa"), by: anna, answer: $1)
+            }
         ).get()
-        #expect(found.map(\.id) == [anna.user])
+        #expect(found.items.map(\.id) == [anna.user])
         let bob = try #require(world.register("bob"))
         #expect(world.send("a word", to: .user(bob.user), by: anna, cid: 1) != nil)
         for name in ["Anna", "@ANNA"] {

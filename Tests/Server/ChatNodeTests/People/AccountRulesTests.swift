@@ -1,7 +1,10 @@
 import ChatModel
+import NodeFeatures
+import Routing
 import Session
 import Simulation
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 
@@ -15,7 +18,9 @@ import Testing
         let ann = try #require(world.register("ann"))
         for name in ["Ann\nBea", "\u{1B}[2J", "a\u{202E}fdp.exe"] {
             let profile = ProfileRequest(displayName: name)
-            let renamed = world.call { $0.ports.profiles.updateProfile(ann, profile, answer: $1) }
+            let renamed = world.call {
+                $0.routes.call(ProfileCalls.updateMe, profile, by: ann, answer: $1)
+            }
             #expect(renamed?.error?.code == .invalidArgument)
             let founded = world.change(.createGroup(members: [], title: name, cid: nil), by: ann)
             #expect(founded?.error?.code == .invalidArgument)
@@ -46,7 +51,7 @@ import Testing
         let token = try #require(world.token(for: ann))
         world.machineClock.jump(milliseconds: Int64(days) * Self.dayMs)
         let identity = world.call {
-            $0.ports.signIns.authenticate(.token(token), reading: nil, answer: $1)
+            $0.signIns.authenticate(.token(token), reading: nil, answer: $1)
         }
         if days < 180 {
             #expect((try? identity?.get())?.user == ann.user)

@@ -1,7 +1,10 @@
 import ChatEngine
 import ChatModel
+import NodeFeatures
+import Routing
 import Session
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import NodeCore
@@ -25,18 +28,23 @@ import Testing
 
     @Test(
         "Shutting a thief out revokes the account's invitations",
-        arguments: [OperatorRequest.resetPassword("ada"), .change("ada", .setDisabled(true))])
-    func stolen(request: OperatorRequest) throws {
+        arguments: [true, false])
+    func stolen(byNewPassword: Bool) throws {
         let ada = try cluster.register("ada")
-        _ = try operate(.change("ada", .setOperator(true)))
+        try operate(AccountAdminCalls.makeOperator, "ada")
         let made = cluster.call(1) {
-            $0.ports.operators.operate(.invite(.init()), by: ada.identity, answer: $1)
+            $0.routes.call(InvitationCalls.addInvite, .init(), by: ada.identity, answer: $1)
         }
         _ = try #require(made).get()
-        _ = try operate(request)
-        _ = try operate(.change("ada", .setDisabled(false)))
-        let none = PeopleAnswer.invitations(ListView(items: [], cursor: nil))
-        #expect(try operate(.invitations(Listing())) == none)
+        if byNewPassword {
+            try operate(AccountAdminCalls.resetPassword, "ada")
+        } else {
+            try operate(AccountAdminCalls.disableAccount, ("ada", false))
+        }
+        try operate(AccountAdminCalls.enableAccount, "ada")
+        #expect(
+            try operate(InvitationCalls.listAllInvites, Listing())
+                == ListView(items: [], cursor: nil))
     }
 
     @Test("A guest leaves the group when the link says so, and keeps the shown name")
@@ -59,8 +67,8 @@ import Testing
     func interruptedDeletion() throws {
         let (ada, bea) = (try cluster.register("ada"), try cluster.register("bea").user.id)
         let group = try found(by: ada, with: [bea])
-        cluster.node(1)?.ports.operators.operate(
-            .change("bea", .delete(erasesMessages: true)), by: nil
+        cluster.node(1)?.routes.call(
+            AccountAdminCalls.deleteAccount, ("bea", true, false), by: nil
         ) { _ in }
         let shards = try #require(cluster.node(1)).shards
         try #require(
@@ -79,23 +87,25 @@ import Testing
         func send(_ cid: UInt64) -> ServiceError? {
             let request = ChangeRequest.send(.init(text: "hi"), to: .conversation(group), cid: cid)
             return cluster.call(2) {
-                $0.ports.changes.submit(request, by: ada.identity, answer: $1)
+                $0.changes.submit(request, by: ada.identity, answer: $1)
             }?.refusal
         }
         #expect(send(1) == nil)
-        _ = try operate(.change("ada", .setDisabled(true)))
+        try operate(AccountAdminCalls.disableAccount, ("ada", false))
         // The first finds no lease; the second finds the one that the first has brought.
         #expect([send(2), send(3)] == [.accountClosed, .accountClosed])
     }
 
-    private func operate(_ request: OperatorRequest) throws -> PeopleAnswer {
-        try #require(cluster.call(1) { $0.ports.operators.operate(request, by: nil, answer: $1) })
+    @discardableResult
+    private func operate<Input, Output>(_ endpoint: Endpoint<Input, Output>, _ input: Input) throws
+        -> Output
+    {
+        try #require(cluster.call(1) { $0.routes.call(endpoint, input, by: nil, answer: $1) })
             .get()
     }
 
     private func invite(_ terms: Invitation.Terms) throws -> String {
-        guard case .invitation(let view) = try operate(.invite(terms)) else { return "" }
-        return "\(view.invitation.id)"
+        "\(try operate(InvitationCalls.addInvite, terms).invitation.id)"
     }
 
     private func enter(_ wanted: Registration, by code: String) throws -> Result<
@@ -104,13 +114,13 @@ import Testing
         var request = wanted
         (request.mode, request.invite) = (.closed, code)
         return try #require(
-            cluster.call(2) { $0.ports.registrations.register(request, answer: $1) })
+            cluster.call(2) { $0.registrations.register(request, answer: $1) })
     }
 
     private func found(by owner: SignedIn, with members: [UserID]) throws -> ConversationID {
         let request = ChangeRequest.createGroup(members: members, title: "club", cid: nil)
         return try #require(
-            cluster.call(1) { $0.ports.changes.submit(request, by: owner.identity, answer: $1) }?
+            cluster.call(1) { $0.changes.submit(request, by: owner.identity, answer: $1) }?
                 .conversation)
     }
 

@@ -1,5 +1,6 @@
 import ChatModel
 import FanOut
+import NodeFeatures
 import Replication
 import Session
 import Simulation
@@ -25,18 +26,18 @@ import Testing
         world.node?.secrets.whenChanged { told.change { $0 += 1 } }
         func isGood(_ token: String) -> Bool {
             let identity = world.call {
-                $0.ports.signIns.authenticate(.token(token), reading: nil, answer: $1)
+                $0.signIns.authenticate(.token(token), reading: nil, answer: $1)
             }
             return (try? identity?.get())?.user == ann.user
         }
         #expect(isGood(stolen))
         let ticket = try #require(
-            try world.call { $0.ports.signIns.issueTicket(ann, answer: $1) }?.get())
+            try world.call { $0.signIns.issueTicket(ann, answer: $1) }?.get())
         #expect((try? world.call { $0.secrets.changeKey(answer: $1) }?.get()) != nil)
         world.pass(.milliseconds(100))
         #expect(!isGood(stolen))
         let late = world.call {
-            $0.ports.signIns.authenticate(.ticket(ticket.ticket), reading: nil, answer: $1)
+            $0.signIns.authenticate(.ticket(ticket.ticket), reading: nil, answer: $1)
         }
         #expect((try? late?.get()) == nil)
         world.node?.ports.sockets.tell(.attach(ann), from: SessionEndpoint(loop: inbox, slot: 2))
@@ -49,7 +50,7 @@ import Testing
         let request = SignInRequest(
             username: "ann", password: Registration("ann").password, deviceName: "")
         let fresh = try #require(
-            world.call { $0.ports.signIns.signIn(request, answer: $1) }
+            world.call { $0.signIns.signIn(request, answer: $1) }
         ).get().token
         #expect(isGood(fresh))
         for isSudden in [false, true] {
@@ -72,7 +73,7 @@ import Testing
     }
 
     private func isGood(_ token: String, in world: SimulatedNode) -> Bool {
-        world.call { $0.ports.signIns.authenticate(.token(token), reading: nil, answer: $1) }?
+        world.call { $0.signIns.authenticate(.token(token), reading: nil, answer: $1) }?
             .error == nil
     }
 
@@ -80,7 +81,7 @@ import Testing
     func exchange() throws {
         let (world, ann, old) = try upgraded()
         func refreshed(_ token: String) throws -> String {
-            try #require(world.call { $0.ports.signIns.refresh(ann, token: token, answer: $1) })
+            try #require(world.call { $0.signIns.refresh(ann, token: token, answer: $1) })
                 .get().token
         }
         let exchanged = [try refreshed(old), try refreshed(old)]

@@ -67,7 +67,7 @@ import Testing
         try world.call(1) { $0.pushes.setSubscription(subscription, of: bob, answer: $1) }?.get()
         world.pass(seconds: 2)
         func submit(_ request: ChangeRequest) -> Sent? {
-            world.call(leader) { $0.ports.changes.submit(request, by: ann, answer: $1) }?.sent
+            world.call(leader) { $0.changes.submit(request, by: ann, answer: $1) }?.sent
         }
         _ = submit(.send(.init(text: "kept"), to: .conversation(room), cid: 1))
         let sent = submit(.send(.init(text: "erased"), to: .conversation(room), cid: 2))
@@ -89,7 +89,7 @@ import Testing
         for count in 0..<40 {
             let owner = try world.register("owner\(count)").identity
             let request = ChangeRequest.createGroup(members: [user], title: "", cid: nil)
-            let made = world.call(1) { $0.ports.changes.submit(request, by: owner, answer: $1) }
+            let made = world.call(1) { $0.changes.submit(request, by: owner, answer: $1) }
             let room = try #require(made?.conversation)
             for number in world.numbers {
                 let node = try #require(world.node(number))

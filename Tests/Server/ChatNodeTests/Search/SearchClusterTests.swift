@@ -1,5 +1,6 @@
 import ChatModel
 import ChatSearch
+import NodeFeatures
 import Replication
 import Session
 import Simulation
@@ -16,7 +17,7 @@ struct SearchClusterTests {
     ) throws -> [EntrySequence] {
         for _ in 0..<200 {
             let answer = cluster.call(node) {
-                $0.ports.searches.search(SearchQuery(text: text, limit: 100), for: user, answer: $1)
+                $0.searches.search(SearchQuery(text: text, limit: 100), for: user, answer: $1)
             }
             let view = try #require(answer).get()
             if !view.isIndexing { return view.hits.map(\.entry.seq) }

@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import ChatSearch
+import NodeFeatures
 import Session
 import ShardStore
 import Simulation
@@ -306,7 +307,7 @@ extension SearchModel {
     /// The answer once no index is being built; nil for a refusal.
     func ask(_ query: SearchQuery, _ user: Identity) -> SearchView? {
         for _ in 0..<600 {
-            let answer = world.call { $0.ports.searches.search(query, for: user, answer: $1) }
+            let answer = world.call { $0.searches.search(query, for: user, answer: $1) }
             switch answer {
             case .success(let view):
                 if !view.isIndexing { return view }

@@ -1,5 +1,6 @@
 import ChatModel
 import ChatSearch
+import NodeFeatures
 import Session
 import Simulation
 import Testing
@@ -117,7 +118,7 @@ struct SearchNodeTests {
             #expect(world.send("word \(number)", to: .user(bob.user), by: ann, cid: number) != nil)
         }
         func code(_ query: SearchQuery, _ user: Identity) -> ErrorCode? {
-            world.call { $0.ports.searches.search(query, for: user, answer: $1) }?.error?.code
+            world.call { $0.searches.search(query, for: user, answer: $1) }?.error?.code
         }
         let first = try world.search(SearchQuery(text: "word", limit: 0), for: ann)
         #expect(first.hits.count == 1 && first.atLeast >= 1)

@@ -46,7 +46,8 @@ private final class ThreeShards {
             try say(number == 9 ? "gold -silver" : words.joined(separator: " "), in: number % 6)
         }
         try apply(
-            .conversation(.changeMembers(conversation: Self.group(5), by: owner, users: [reader], role: nil)))
+            .conversation(
+                .changeMembers(conversation: Self.group(5), by: owner, users: [reader], role: nil)))
         try say("gold", in: 5)
         views = entries.mapValues { entries in
             var tail = SegmentBuilder(memoryMax: .max)

@@ -1,6 +1,7 @@
 import Bytes
 import ChatEngine
 import ChatModel
+import NodeFeatures
 import Platform
 import RaftCore
 import Replication
@@ -252,14 +253,14 @@ final class SimulatedCluster {
     @discardableResult
     func register(_ name: String, at number: NodeNumber = 1) throws -> SignedIn {
         try #require(
-            call(number) { $0.ports.registrations.register(Registration(name), answer: $1) }
+            call(number) { $0.registrations.register(Registration(name), answer: $1) }
         ).get()
     }
 
     /// Sends a message, which must be acknowledged.
     func send(_ text: String, to peer: Identity, by user: Identity, cid: UInt64, at: NodeNumber) {
         let request = ChangeRequest.send(.init(text: text), to: .user(peer.user), cid: cid)
-        let answer = call(at) { $0.ports.changes.submit(request, by: user, answer: $1) }
+        let answer = call(at) { $0.changes.submit(request, by: user, answer: $1) }
         #expect(answer?.sent != nil, "message \(cid): \(String(describing: answer))")
     }
 }

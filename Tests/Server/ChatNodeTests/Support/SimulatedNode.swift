@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import FanOut
+import NodeFeatures
 import Platform
 import Session
 import Simulation
@@ -139,7 +140,7 @@ final class SimulatedNode {
     // MARK: What users do
 
     func register(_ name: String) -> Identity? {
-        let made = try? call { $0.ports.registrations.register(Registration(name), answer: $1) }?
+        let made = try? call { $0.registrations.register(Registration(name), answer: $1) }?
             .get()
         if let made { tokens[made.device] = made.token }
         return made?.identity
@@ -151,7 +152,7 @@ final class SimulatedNode {
     func change(_ request: ChangeRequest, by identity: Identity) -> Result<
         CommandResult, ServiceError
     >? {
-        call { $0.ports.changes.submit(request, by: identity, answer: $1) }
+        call { $0.changes.submit(request, by: identity, answer: $1) }
     }
 
     func send(_ text: String, to target: SendTarget, by identity: Identity, cid: UInt64) -> Sent? {
@@ -176,7 +177,7 @@ final class SimulatedNode {
     }
 
     func search(_ query: SearchQuery, for identity: Identity) throws -> SearchView {
-        try #require(call { $0.ports.searches.search(query, for: identity, answer: $1) }).get()
+        try #require(call { $0.searches.search(query, for: identity, answer: $1) }).get()
     }
 
     /// All entries of a conversation, page by page.
@@ -185,7 +186,7 @@ final class SimulatedNode {
         while true {
             let after = PageAnchor.after(entries.last?.seq ?? 0)
             let page = call {
-                $0.ports.conversations.page(
+                $0.conversations.page(
                     conversation, after, limit: 200, for: identity, answer: $1)
             }
             guard case .success(let view) = page, !view.entries.isEmpty else { return entries }

@@ -1,7 +1,10 @@
 import Backup
+import Bytes
 import ChatEngine
 import ChatModel
+import ChatNode
 import LSMTree
+import NodeFeatures
 import Session
 
 /// An operator who makes one backup after another, to a sound disk of their own, and reads each

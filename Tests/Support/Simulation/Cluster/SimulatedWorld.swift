@@ -201,7 +201,7 @@ final class SimulatedWorld: @unchecked Sendable {
     /// once, on the world's lane.
     func call<Value: Sendable>(
         _ member: SimulatedMember, timeoutMs: UInt64 = callTimeoutMs,
-        _ body: @escaping @Sendable (NodePorts, @escaping Answer<Value>) -> Void,
+        _ body: @escaping @Sendable (ChatNode, @escaping Answer<Value>) -> Void,
         done: @escaping @Sendable (Outcome<Value>) -> Void
     ) {
         let isOpen = Atomic(true)
@@ -214,7 +214,7 @@ final class SimulatedWorld: @unchecked Sendable {
             }
             host.lane.submit { [self] in
                 guard let node = member.node else { return }
-                body(node.ports) { result in
+                body(node) { result in
                     if case .failure(.shardIsDown) = result { self.marks.reach(.shardDown) }
                     self.lane.submit(after: .milliseconds(1)) { finish(.answer(result)) }
                 }

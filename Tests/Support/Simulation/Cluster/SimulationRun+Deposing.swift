@@ -1,5 +1,6 @@
 import ChatModel
 import ChatNode
+import NodeFeatures
 import Session
 import ShardStore
 

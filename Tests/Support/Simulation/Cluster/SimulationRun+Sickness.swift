@@ -1,6 +1,7 @@
 import ChatModel
 import ChatNode
 import ClusterControl
+import NodeFeatures
 import Session
 import ShardStore
 import Synchronization

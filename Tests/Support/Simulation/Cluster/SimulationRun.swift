@@ -3,6 +3,7 @@ import ChatModel
 import ChatNode
 import ClusterControl
 import LSMTree
+import NodeFeatures
 import Session
 import ShardStore
 import Synchronization
@@ -325,7 +326,7 @@ package final class SimulationRun {
             let form = Registration(
                 username: "\(name)\(world.nextRequestNumber())", password: "a long password",
                 displayName: nil, deviceName: "phone")
-            node.ports.registrations.register(form, answer: answer)
+            node.registrations.register(form, answer: answer)
         }.map(Town.Device.init)
     }
 

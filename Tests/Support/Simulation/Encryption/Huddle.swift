@@ -1,5 +1,9 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
+import Routing
 import Session
+import WireProtocol
 
 /// Two people write in an encrypted group for as long as faults strike, while one of them adds and
 /// removes a third. Each begins a key epoch when they are refused, so they race with each other and
@@ -35,7 +39,9 @@ final class Huddle: @unchecked Sendable {
             // This waits while older programs run.
             script.add("set up encryption") { [self] member, done in
                 world.call(member) { [self] in
-                    $0.identities.add(KnownKeys.identity(version: 1), by: people[place], answer: $1)
+                    $0.routes.call(
+                        EncryptionCalls.addIdentity, KnownKeys.identity(version: 1),
+                        by: people[place], answer: $1)
                 } done: {
                     done($0.value != nil)
                 }
@@ -119,7 +125,8 @@ final class Huddle: @unchecked Sendable {
     ) {
         let after = known[writer.user]?.number ?? 0
         world.call(member) { [self] in
-            $0.keyEpochs.keyEpochs(of: group, after: after, for: writer, answer: $1)
+            $0.routes.call(
+                EncryptionCalls.listKeyEpochs, (group, UInt64(after)), by: writer, answer: $1)
         } done: { [self] outcome in
             guard let page = outcome.value else { return next() }
             guard let newest = page.keyEpochs.last else {
@@ -142,7 +149,7 @@ final class Huddle: @unchecked Sendable {
                 after: known[writer.user], in: group, by: writer.user,
                 for: members.map { UserIdentity(user: $0.user, identity: identity) })
             world.call(member) { [self] in
-                $0.keyEpochs.begin(new, in: group, by: writer, answer: $1)
+                $0.routes.call(EncryptionCalls.beginKeyEpoch, (group, new), by: writer, answer: $1)
             } done: { [self] outcome in
                 if case .answer(.success) = outcome {
                     known[writer.user] = KeyEpochRecord(new.record)

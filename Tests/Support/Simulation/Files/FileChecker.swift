@@ -95,8 +95,9 @@ final class FileChecker: @unchecked Sendable {
         let expected = contents[blob]?.bytes ?? []
         let isHere = member.node?.blobs.contains(BlobName.file(blob).hash) == true
         world.call(member, timeoutMs: 30_000) { (node, answer: @escaping Answer<[UInt8]>) in
-            let access = Self.access(node.sockets.links.url(for: blob, in: place), blob, place)
-            node.downloads.openBlob(access) { opened in
+            let access = Self.access(
+                node.ports.sockets.links.url(for: blob, in: place), blob, place)
+            node.ports.downloads.openBlob(access) { opened in
                 switch opened {
                 case .success(let port):
                     var first = [UInt8](repeating: 0, count: Int(min(port.view.size, 64 << 10)))

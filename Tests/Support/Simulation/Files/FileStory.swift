@@ -1,4 +1,6 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
 import Session
 
 /// What happens to one file: it is uploaded, sent and read; then it is kept, erased, forwarded

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import ChatNode
 import Session
 
 /// A client that uploads one file, at once or in pieces that it resumes.
@@ -32,7 +33,7 @@ final class FileUpload: @unchecked Sendable {
             type: "application/x-test", size: UInt64(content.bytes.count), contentHash: nil)
         guard isResumable else { return upload(request, on: member, done: done) }
         world.call(member) { [self] in
-            $0.uploads.createUpload(request, by: person, answer: $1)
+            $0.ports.uploads.createUpload(request, by: person, answer: $1)
         } done: {
             [self] outcome in
             guard let state = outcome.value else { return done(false) }
@@ -47,7 +48,7 @@ final class FileUpload: @unchecked Sendable {
         let bytes = content.bytes
         world.call(member, timeoutMs: Self.timeoutMs) {
             [self] (node, answer: @escaping Answer<BlobView>) in
-            node.uploads.beginUpload(request, by: person) { begun in
+            node.ports.uploads.beginUpload(request, by: person) { begun in
                 guard case .success(let port) = begun else { return answer(.failure(.diskIsFull)) }
                 port.append(bytes) { appended in
                     guard case .failure(let error) = appended else {
@@ -72,7 +73,7 @@ final class FileUpload: @unchecked Sendable {
         let (bytes, count) = (content.bytes, 16 + world.draw(2_000))
         world.call(member, timeoutMs: Self.timeoutMs) {
             [self] (node, answer: @escaping Answer<UploadState>) in
-            node.uploads.resumeUpload(id, by: person) { found in
+            node.ports.uploads.resumeUpload(id, by: person) { found in
                 guard case .success(let port) = found, port.state.file == nil else {
                     return answer(found.map(\.state))
                 }

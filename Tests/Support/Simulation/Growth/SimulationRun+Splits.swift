@@ -2,6 +2,7 @@ import ChatEngine
 import ChatModel
 import ChatNode
 import ClusterControl
+import NodeFeatures
 import Replication
 import Session
 import ShardStore
@@ -23,7 +24,7 @@ extension SimulationRun {
             case .conversation(let room, _) = insist(
                 "found a group", on: home,
                 {
-                    $0.ports.changes.submit(
+                    $0.changes.submit(
                         .createGroup(members: [], title: "upper", cid: nil), by: user, answer: $1)
                 }),
             room.slot != world.map.slots(of: world.map.shard(of: room.slot))?.lowerBound,
@@ -43,7 +44,7 @@ extension SimulationRun {
         }
         world.network.healAll()
         let page = insist("read the group", on: behind) {
-            $0.ports.conversations.page(room, .after(head - 1), limit: 1, for: user, answer: $1)
+            $0.conversations.page(room, .after(head - 1), limit: 1, for: user, answer: $1)
         }
         if page?.entries.isEmpty == true {
             world.verdict.fail(
@@ -66,7 +67,7 @@ extension SimulationRun {
                 .conversation(room), cid: world.messageID(ofRequest: world.nextRequestNumber()),
                 content: MessageContent(text: "in order"))
             burst.count += 1
-            node.ports.changes.submit(.message(message), by: user) { result in
+            node.changes.submit(.message(message), by: user) { result in
                 burst.answers += 1
                 if case .success(.sent(let sent)) = result { burst.seqs[number] = sent.seq }
             }

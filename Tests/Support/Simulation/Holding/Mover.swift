@@ -44,7 +44,8 @@ final class Mover: @unchecked Sendable {
         lastSources[layout.sets[place].shard] = move.source
         let next = ClusterMap(epoch: map.epoch + 1, nodes: map.nodes, layout: layout)
         _ = node.store.submit(
-            CommandCodec.encode(.cluster(.setMap(next))), to: ShardMap.meta, waiter: ChatWaiter { _ in })
+            CommandCodec.encode(.cluster(.setMap(next))), to: ShardMap.meta,
+            waiter: ChatWaiter { _ in })
     }
 
     private func pickMove(of set: ReplicaSet, under map: ClusterMap) -> ReplicaSet.Move? {

@@ -2,9 +2,12 @@ import ChatEngine
 import ChatModel
 import ChatNode
 import ClusterControl
+import NodeFeatures
+import Routing
 import Session
 import ShardStore
 import Synchronization
+import WireProtocol
 
 // What only a cluster without learners goes through.
 extension SimulationRun {
@@ -35,7 +38,7 @@ extension SimulationRun {
                 for haveLeft in [false, true] { compareList(of: identity, haveLeft, on: member) }
                 for room in town.rooms where room.residents.contains(user) {
                     compare("the newest page of \(room.id) for \(user)", on: member) {
-                        $0.ports.conversations.page(
+                        $0.conversations.page(
                             room.id, .newest, limit: 10, for: identity, answer: $1)
                     } model: {
                         try $0.page(of: room.id, asker: user, limit: 10)
@@ -50,8 +53,9 @@ extension SimulationRun {
         repeat {
             let cursor = next
             let page = compare("the list of \(identity.user)", on: member) {
-                $0.ports.conversations.conversations(
-                    for: identity, haveLeft: haveLeft, cursor: cursor, limit: 2, answer: $1)
+                $0.routes.call(
+                    ConversationCalls.listConversations, (haveLeft, cursor, 2), by: identity,
+                    answer: $1)
             } model: {
                 try $0.conversations(
                     of: identity.user, cursor: cursor, limit: 2, haveLeft: haveLeft)

@@ -1,5 +1,9 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
+import Routing
 import Session
+import WireProtocol
 
 // Each attempt as a call. Reads carry the identity of a socket, which was let in earlier.
 extension Episode {
@@ -46,7 +50,7 @@ extension Episode {
 
     /// Answers whether the attempt passed.
     private func ask(
-        _ node: NodePorts, _ number: UInt16, _ attempt: Attempt, answer: @escaping Answer<Bool>
+        _ node: ChatNode, _ number: UInt16, _ attempt: Attempt, answer: @escaping Answer<Bool>
     ) {
         func passes<Value>(if test: @escaping @Sendable (Value) -> Bool = { (_: Value) in true })
             -> Answer<Value>
@@ -75,20 +79,20 @@ extension Episode {
             node.conversations.page(direct, .newest, limit: 5, for: own, answer: passes())
         case .search:
             node.searches.search(Self.query, for: own, answer: passes { !$0.hits.isEmpty })
-        case .seePeer: node.presence.presence(of: [other.user], for: own, answer: seen)
+        case .seePeer:
+            node.routes.call(ProfileCalls.getPresence, [other.user], by: own, answer: seen)
         case .findPeer:
-            let found: Answer<PeopleAnswer> = passes {
-                guard case .users(let list) = $0 else { return false }
-                return list.items.contains { $0.id == other.user }
-            }
-            node.people.people(.findUsers(Listing(query: peer.name)), by: own, answer: found)
+            node.routes.call(
+                ProfileCalls.findUsers, .matching(Listing(query: peer.name)), by: own,
+                answer: passes { $0.items.contains { $0.id == other.user } })
         case .addPeer: node.changes.submit(newGroup, by: own, answer: stored)
-        case .beSeen: node.presence.presence(of: [own.user], for: other, answer: seen)
+        case .beSeen:
+            node.routes.call(ProfileCalls.getPresence, [own.user], by: other, answer: seen)
         case .beWrittenTo:
             node.changes.submit(.message(message(attempt)), by: other, answer: stored)
         case .beMember:
-            node.conversations.members(
-                of: group, for: other, cursor: nil, limit: 5,
+            node.routes.call(
+                ConversationCalls.listMembers, (group, nil, 5), by: other,
                 answer: passes { $0.items.contains { $0.user == own.user } })
         case .beReadInDirect, .beReadInGroup:
             node.conversations.page(

@@ -1,5 +1,9 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
+import Routing
 import Session
+import WireProtocol
 
 // The change itself. Random faults seldom hit these few seconds, so an episode aims its own, of the
 // kinds that its seed has.
@@ -7,41 +11,45 @@ extension Episode {
     func setRestriction(_ isOn: Bool, on member: SimulatedMember, done: @escaping Script.Done) {
         world.call(member, timeoutMs: 10_000) { [self] node, answer in
             ask(node, toRestrict: isOn, answer: answer)
-        } done: { [world] (outcome: SimulatedWorld.Outcome<PeopleAnswer>) in
+        } done: { [world] (outcome: SimulatedWorld.Outcome<Completion>) in
             if case .answer(.failure(.olderNodes)) = outcome {
                 world.marks.reach(.restrictionEarly)
             }
-            done(outcome.value != nil && outcome.value != .underWay)
+            done(outcome.value == .done)
         }
     }
 
     private func ask(
-        _ node: NodePorts, toRestrict isOn: Bool, answer: @escaping Answer<PeopleAnswer>
+        _ node: ChatNode, toRestrict isOn: Bool, answer: @escaping Answer<Completion>
     ) {
-        let own = subject.identity
+        let (own, name) = (subject.identity, "\(subject.user)")
         let asker = otherDevice ?? own
-        func operate(_ change: AccountChange) {
-            node.operators.operate(.change("\(own.user)", change), by: nil, answer: answer)
+        func call<Input, Output>(
+            _ endpoint: Endpoint<Input, Output>, _ input: Input, by asker: Identity? = nil
+        ) {
+            node.routes.call(endpoint, input, by: asker) {
+                answer($0.map { $0 as? Completion ?? .done })
+            }
         }
         switch restriction {
         case .blocked:
-            node.people.people(.relate(own.user, .block(isOn)), by: peer.identity, answer: answer)
-        case .disabled: operate(.setDisabled(isOn))
+            call(isOn ? PeopleCalls.addBlock : PeopleCalls.removeBlock, own.user, by: peer.identity)
+        case .disabled where isOn: call(AccountAdminCalls.disableAccount, (name, false))
+        case .disabled: call(AccountAdminCalls.enableAccount, name)
         case .deleted, .erased:
             let erases = restriction == .erased
-            guard world.isDrawn(3) else { return operate(.delete(erasesMessages: erases)) }
-            node.people.people(
-                .deleteAccount(password: Town.password, erasesMessages: erases), by: own,
-                answer: answer)
+            guard world.isDrawn(3) else {
+                return call(AccountAdminCalls.deleteAccount, (name, erases, false))
+            }
+            call(ProfileCalls.deleteMe, (Town.password, erases), by: own)
         case .signedOutByItself, .signedOutByOtherDevice:
-            node.signIns.signOut(asker, device: own.device) { answer($0.map { _ in .done }) }
-        case .signedOutByOperator: operate(.signOut)
+            call(SignInCalls.deleteDevice, own.device, by: asker)
+        case .signedOutByOperator: call(AccountAdminCalls.signOutAccount, name)
         case .signedOutByNewPassword:
             // The same text, so that the password is known after a try without an answer.
             let request = ProfileRequest(password: Town.password, currentPassword: Town.password)
-            node.profiles.updateProfile(asker, request) { answer($0.map { _ in .done }) }
-        case .signedOutByPasswordReset:
-            node.operators.operate(.resetPassword("\(own.user)"), by: nil, answer: answer)
+            call(ProfileCalls.updateMe, request, by: asker)
+        case .signedOutByPasswordReset: call(AccountAdminCalls.resetPassword, name)
         }
     }
 
@@ -119,9 +127,9 @@ extension Episode {
     private func askWhetherDeleted(done: @escaping Script.Done) {
         guard let member = world.pick(world.serving) else { return done(false) }
         world.call(member) { [self] node, answer in
-            node.profiles.users([subject.user], for: peer.identity, answer: answer)
+            node.routes.call(ProfileCalls.getUser, subject.user, by: peer.identity, answer: answer)
         } done: { outcome in
-            done(outcome.value?.first?.isDeleted == true)
+            done(outcome.value?.isDeleted == true)
         }
     }
 }

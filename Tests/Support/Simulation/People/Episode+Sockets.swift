@@ -1,4 +1,6 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
 import Session
 
 // Sessions, and what the subject tries over those that were open before the restriction.

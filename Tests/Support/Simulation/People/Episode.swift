@@ -1,5 +1,9 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
+import Routing
 import Session
+import WireProtocol
 
 /// Two new users, the subject and the peer, talk directly and in a group. Then the subject is
 /// restricted or signed out, and both try on every node what must not work any more. A block or a
@@ -190,8 +194,9 @@ final class Episode: @unchecked Sendable {
         guard restriction.endsDevice, !restriction.isDeletion else { return }
         step("read the marks") { [self] member, done in
             world.call(member) { [self] node, answer in
-                node.conversations.marks(
-                    of: direct, for: peer.identity, cursor: nil, limit: 5, answer: answer)
+                node.routes.call(
+                    ConversationCalls.listMarks, (direct, nil, 5), by: peer.identity, answer: answer
+                )
             } done: { [self] outcome in
                 guard let marks = outcome.value?.items else { return done(false) }
                 if marks.contains(where: { $0.user == subject.user && $0.read == seqToMark }) {

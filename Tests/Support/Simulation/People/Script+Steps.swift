@@ -1,4 +1,6 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
 import Session
 
 // Steps that several stories take.

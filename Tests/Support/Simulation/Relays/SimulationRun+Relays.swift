@@ -1,5 +1,6 @@
 import ChatModel
 import ChatNode
+import NodeFeatures
 import Platform
 import RelayCache
 import Session
@@ -28,7 +29,7 @@ extension SimulationRun {
         pass(ms: 5_000) { false }
         relay.stall(forMs: 10_000)
         insist("sign out", on: member) {
-            $0.ports.signIns.signOut(reader.identity, device: reader.identity.device, answer: $1)
+            $0.signIns.signOut(reader.identity, device: reader.identity.device, answer: $1)
         }
         write()
         pass(ms: 11_000) { false }
@@ -83,7 +84,7 @@ extension SimulationRun {
         let request = MessageRequest(
             target, cid: world.messageID(ofRequest: world.nextRequestNumber()), change)
         let result = insist("write", on: member) {
-            $0.ports.changes.submit(.message(request), by: writer, answer: $1)
+            $0.changes.submit(.message(request), by: writer, answer: $1)
         }
         if case .sent(let sent) = result { return sent }
         _ = fail("node \(member.number) refuses a message: \(String(describing: result))")

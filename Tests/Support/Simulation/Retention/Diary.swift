@@ -1,6 +1,10 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
 import Replication
+import Routing
 import Session
+import WireProtocol
 
 /// One person writes notes for as long as faults strike, and another reads some. Each of their
 /// conversations has another retention, and an operator exempts one of them now and then.
@@ -77,7 +81,9 @@ final class Diary: @unchecked Sendable {
     func setExempt(_ isExempt: Bool) {
         choices.add("set an exemption") { [self] member, done in
             world.call(member) { [self] in
-                $0.operators.operate(.exempt(rooms[0], isExempt), by: nil, answer: $1)
+                $0.routes.call(
+                    isExempt ? RetentionCalls.addExemption : RetentionCalls.removeExemption,
+                    rooms[0], by: nil, answer: $1)
             } done: {
                 done($0.value != nil)
             }

@@ -1,5 +1,8 @@
 import ChatModel
+import ChatNode
+import Routing
 import Session
+import WireProtocol
 
 // Lists that a node puts together from several sources.
 extension SimulatedClient {
@@ -28,14 +31,14 @@ extension SimulatedClient {
             }
         }
         world.call(member) {
-            $0.conversations.conversations(
-                for: identity, haveLeft: false, cursor: nil, limit: 50, answer: $1)
+            $0.routes.call(
+                ConversationCalls.listConversations, (false, nil, 50), by: identity, answer: $1)
         } done: { outcome in
             guard let list = outcome.value else { return }
             check("the list", list.items.map(\.state), isPartial: list.isPartial)
         }
         world.call(member) {
-            $0.sockets.changes(since: .start, after: nil, for: identity, answer: $1)
+            $0.ports.sockets.changes(since: .start, after: nil, for: identity, answer: $1)
         } done: { [world] outcome in
             guard let changes = outcome.value else { return }
             check("the list of changes", changes.changed, isPartial: changes.isPartial)

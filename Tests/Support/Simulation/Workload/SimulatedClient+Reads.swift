@@ -1,5 +1,9 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
+import Routing
 import Session
+import WireProtocol
 
 // Reads, marks, and what the owner of a group does.
 extension SimulatedClient {
@@ -71,8 +75,8 @@ extension SimulatedClient {
         let floors = world.history.marksBegin(room.id)
         let identity = device.identity
         world.call(member) { node, answer in
-            node.conversations.marks(
-                of: room.id, for: identity, cursor: nil, limit: 100, answer: answer)
+            node.routes.call(
+                ConversationCalls.listMarks, (room.id, nil, 100), by: identity, answer: answer)
         } done: { [self] (outcome: SimulatedWorld.Outcome<ListView<MarkView>>) in
             guard case .answer(.success(let list)) = outcome else { return }
             world.history.readMarks(

@@ -1,4 +1,6 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
 import Session
 
 // Searches, on any node, part by part.

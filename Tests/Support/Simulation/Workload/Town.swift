@@ -1,4 +1,6 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
 import Session
 
 /// Who lives in a simulated world and where they talk; made before the faults begin.

@@ -1,5 +1,9 @@
 import ChatModel
+import ChatNode
+import NodeFeatures
+import Routing
 import Session
+import WireProtocol
 
 /// All entries of a conversation.
 struct WholeLog {
@@ -50,7 +54,8 @@ struct WholeReads {
     ) {
         let after = known.last.flatMap { KeyEpochRecord($0.record)?.number } ?? 0
         retry { node, answer in
-            node.keyEpochs.keyEpochs(of: room, after: after, for: identity, answer: answer)
+            node.routes.call(
+                EncryptionCalls.listKeyEpochs, (room, UInt64(after)), by: identity, answer: answer)
         } done: { (page: KeyEpochPage) in
             let all = known + page.keyEpochs
             if page.hasMore { keyEpochs(of: room, after: all, done: done) } else { done(all) }
@@ -63,7 +68,7 @@ struct WholeReads {
         done: @escaping Done<[ChangedView]>
     ) {
         retry { node, answer in
-            node.sockets.changes(since: .start, after: last, for: identity, answer: answer)
+            node.ports.sockets.changes(since: .start, after: last, for: identity, answer: answer)
         } done: { (changes: FeedChanges) in
             if changes.isPartial {
                 world.notePartial("the list of changes", from: member, isHealed: true)
@@ -76,7 +81,9 @@ struct WholeReads {
     }
 
     func presence(of users: [UserID], done: @escaping Done<[PresenceView]>) {
-        retry({ $0.presence.presence(of: users, for: identity, answer: $1) }, done: done)
+        retry(
+            { $0.routes.call(ProfileCalls.getPresence, users, by: identity, answer: $1) },
+            done: done)
     }
 
     /// An answer that admits to missing hits starts the search again.
@@ -120,7 +127,7 @@ struct WholeReads {
     }
 
     private func retry<Value: Sendable>(
-        _ body: @escaping @Sendable (NodePorts, @escaping Answer<Value>) -> Void,
+        _ body: @escaping @Sendable (ChatNode, @escaping Answer<Value>) -> Void,
         done: @escaping Done<Value>
     ) {
         world.call(member, body) { outcome in

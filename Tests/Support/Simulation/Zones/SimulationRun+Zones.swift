@@ -1,8 +1,10 @@
 import ChatModel
 import ChatNode
 import ClusterControl
+import Routing
 import Session
 import ShardStore
+import WireProtocol
 
 extension SimulationRun {
     func setPlacement() {
@@ -76,8 +78,9 @@ extension SimulationRun {
         for member in [restarted] + world.members {
             for (person, socket) in zip(people, sockets) {
                 let views = insist("ask for presence", on: member) {
-                    $0.ports.presence.presence(
-                        of: [person.identity.user], for: person.identity, answer: $1)
+                    $0.routes.call(
+                        ProfileCalls.getPresence, [person.identity.user], by: person.identity,
+                        answer: $1)
                 }
                 guard socket.isOpen, views?.first?.state == .offline else { continue }
                 world.verdict.fail(

@@ -1,0 +1,38 @@
+import ChatModel
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import NIOCore
+
+extension Request {
+    /// The whole body, within the limit.
+    func wholeBody(upTo bytesMax: Int) async throws -> [UInt8] {
+        var tooLarge: ServiceError {
+            ServiceError(.tooLarge, "the body is above \(bytesMax) bytes")
+        }
+        if headers[.contentLength].flatMap(UInt64.init) ?? 0 > bytesMax { throw tooLarge }
+        return try await Self.receiving {
+            do {
+                return [UInt8](buffer: try await body.collect(upTo: bytesMax))
+            } catch is NIOTooManyBytesError {
+                throw tooLarge
+            }
+        }
+    }
+
+    /// Runs what takes a request's body. What fails there beside our own refusals is the client's
+    /// doing, as a connection that breaks off or chunks that are none.
+    static func receiving<Value>(_ read: () async throws -> Value) async throws -> Value {
+        do {
+            return try await read()
+        } catch  where error is ServiceError || error is any HTTPResponseError {
+            throw error
+        } catch {
+            throw ServiceError.brokenBody
+        }
+    }
+}
+
+extension ServiceError {
+    static let brokenBody = ServiceError(.invalidArgument, "the body breaks off, or is no HTTP")
+}
