@@ -12,7 +12,7 @@ def commands(program: str, *words: str) -> dict[str, list[str]]:
     text = run(program, *words, "--help")
     options = re.findall(r"^\s{2}(?:-\w, )?(--[a-z][a-z0-9-]*)", text, re.M)
     found = {" ".join([program, *words]): sorted(set(options))}
-    if section := re.search(r"^SUBCOMMANDS:\n(.*?)(?:\n\n|\Z)", text, re.M | re.S):
+    for section in re.finditer(r"^[A-Z ]*SUBCOMMANDS:\n(.*?)(?:\n\n|\Z)", text, re.M | re.S):
         for word in re.findall(r"^  ([a-z][a-z0-9-]*)(?:\s|$)", section[1], re.M):
             if word != "help":
                 found |= commands(program, *words, word)

@@ -8,10 +8,10 @@ manual_section() {
     if [ $# -gt 1 ]; then printf '.SS "%s"\n' "${*:2}"; fi
     echo .nf
     sed -e 's/^OVERVIEW: //; s/\\/\\e/g; s/-/\\-/g; s/`/\\(ga/g; s/…/.../g' -e "s/'/\\\\(aq/g" \
-        -e 's/^\./\\\&./; s/^[A-Z]\+:/\\fB&\\fR/' <<<"$help"
+        -e 's/^\./\\\&./; s/^[A-Z][A-Z ]*:/\\fB&\\fR/' <<<"$help"
     echo .fi
     if [ $# -eq 1 ]; then echo .SH COMMANDS; fi
-    sed -n '/^SUBCOMMANDS:/,/^$/s/^  \([a-z]\+\).*/\1/p' <<<"$help" | while read -r word; do
+    sed -n '/^[A-Z ]*SUBCOMMANDS:/,/^$/s/^  \([a-z]\+\).*/\1/p' <<<"$help" | while read -r word; do
         manual_section "$@" "$word"
     done
 }

@@ -22,19 +22,34 @@ struct Admin: AsyncParsableCommand {
               magpie admin shards --url http://127.0.0.1:8081 --json
               magpie admin transfer --shard 1 --node 2 --url http://127.0.0.1:8081
             """,
-        subcommands: [
-            Server.self, User.self, Conversation.self, Webhook.self, Bot.self,
-            Invite.self, Report.self, Settings.self, Status.self, Hot.self,
-            Nodes.self, Shards.self, Transfer.self, InviteNode.self, AddNode.self, RemoveNode.self,
-            ReplaceNode.self,
-            LabelNode.self, Placement.self, Plan.self, SplitShard.self, Relays.self,
-            NewKey.self, Media.self, Retention.self, Erasure.self, Flush.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "People",
+                subcommands: [
+                    User.self, Invite.self, Report.self, Conversation.self, Settings.self,
+                ]),
+            CommandGroup(name: "Integration", subcommands: [Webhook.self, Bot.self]),
+            CommandGroup(
+                name: "Monitoring",
+                subcommands: [
+                    Server.self, Status.self, Nodes.self, Shards.self, Hot.self, Relays.self,
+                ]),
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [
+                    InviteNode.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
+                    LabelNode.self,
+                    Placement.self, Plan.self, Transfer.self, SplitShard.self,
+                ]),
+            CommandGroup(
+                name: "Storage and security",
+                subcommands: [Retention.self, Erasure.self, Media.self, Flush.self, NewKey.self]),
         ])
 
     /// How the cluster is, in a few lines.
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "How the cluster is, in a few lines.",
+            abstract: "Show the health of the cluster in a few lines.",
             discussion: """
                 It exits with 1 if the node is not ready, or a shard has no leader.
 
@@ -57,7 +72,7 @@ struct Admin: AsyncParsableCommand {
     /// All nodes.
     struct Nodes: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "All nodes, as the asked one sees them.")
+            abstract: "List all nodes, as the asked node sees them.")
         @OptionGroup var target: Target
 
         func run() async throws { try await target.show(ClusterCalls.nodes()) }
@@ -66,7 +81,7 @@ struct Admin: AsyncParsableCommand {
     /// All shards.
     struct Shards: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "All shards, as the asked node has them.")
+            abstract: "List all shards, as the asked node sees them.")
         @OptionGroup var target: Target
 
         @Flag(help: "Show which slots each shard owns instead.") var slots = false

@@ -11,7 +11,7 @@ extension Admin {
     struct NewKey: DestroyingCommand {
         static let configuration = CommandConfiguration(
             abstract:
-                "Make all tokens and links worthless, after a data directory got into wrong hands.",
+                "Revoke all tokens and links, after a data directory has leaked.",
             discussion: """
                 The server signs with a new key from now on. Everybody signs in again, and guests \
                 need a new link. Invitations of people and of nodes, links to files and the \
@@ -34,9 +34,9 @@ extension Admin {
             let open = try? await server.ask(ClusterCalls.joining()).invitations
             invitations += open?.count { $0.usedBy == nil } ?? 0
             let lines = [
-                "All devices of \(counted(accounts, "account")) are signed out.",
+                "All devices of \(counted(accounts, "account")) will be signed out.",
                 "\(counted(invitations, "invitation")), all links to files and all copies of the "
-                    + "operator's token stop working.",
+                    + "operator's token will stop working.",
             ]
             return Destruction(
                 losses: lines, question: "Make a new key?", destroysData: false,

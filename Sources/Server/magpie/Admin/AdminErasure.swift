@@ -2,19 +2,18 @@ import ArgumentParser
 import MagpieServer
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin erasure`: whether what was erased has left the disks.
-    struct Erasure: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Check that erased content has left the disks of all nodes, or hasten that.",
-            discussion: """
-                Examples:
-                  magpie admin erasure verify "a few words of the message"
-                  magpie admin erasure purge
-                  magpie admin erasure copies
-                """,
-            subcommands: [Verify.self, Purge.self, Copies.self, DeleteCopy.self])
-    }
+/// `magpie admin erasure`: whether what was erased has left the disks.
+struct AdminErasure: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "erasure",
+        abstract: "Check that erased content has left all disks, or remove it now.",
+        discussion: """
+            Examples:
+              magpie admin erasure verify "a few words of the message"
+              magpie admin erasure purge
+              magpie admin erasure copies
+            """,
+        subcommands: [Verify.self, Purge.self, Copies.self, DeleteCopy.self])
 }
 
 extension Admin.Erasure {

@@ -36,7 +36,7 @@ extension Admin {
         var expires: TimeSpan?
         @Option(help: "The lost node whose place the new machine takes.") var replace: UInt16?
         @Flag(help: "List the invitations instead.") var list: Bool = false
-        @Option(help: "Make the invitation with this name worthless instead.") var revoke: String?
+        @Option(help: "Revoke the invitation with this name instead.") var revoke: String?
         @OptionGroup var consent: Consent
 
         private static let usualLifeMs: UInt64 = 3_600_000
