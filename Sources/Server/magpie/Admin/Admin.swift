@@ -26,9 +26,10 @@ struct Admin: AsyncParsableCommand {
             CommandGroup(
                 name: "People",
                 subcommands: [
-                    User.self, Invite.self, Report.self, Conversation.self, Settings.self,
+                    AdminUser.self, AdminInvite.self, AdminReport.self, AdminConversation.self,
+                    Settings.self,
                 ]),
-            CommandGroup(name: "Integration", subcommands: [Webhook.self, Bot.self]),
+            CommandGroup(name: "Integration", subcommands: [AdminWebhook.self, AdminBot.self]),
             CommandGroup(
                 name: "Monitoring",
                 subcommands: [
@@ -43,7 +44,10 @@ struct Admin: AsyncParsableCommand {
                 ]),
             CommandGroup(
                 name: "Storage and security",
-                subcommands: [Retention.self, Erasure.self, Media.self, Flush.self, NewKey.self]),
+                subcommands: [
+                    AdminRetention.self, AdminErasure.self, AdminMedia.self, Flush.self,
+                    NewKey.self,
+                ]),
         ])
 
     /// How the cluster is, in a few lines.

@@ -2,25 +2,24 @@ import ArgumentParser
 import ChatModel
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin bot`: accounts of programs that read and write.
-    struct Bot: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Add and change bots.",
-            discussion: """
-                A bot that was written for Slack needs its tokens and this server's URL with /api/ \
-                at the end. People add it to groups like anybody else. "magpie admin user" \
-                disables and deletes it. docs/use/integrations.md has an example.
+/// `magpie admin bot`: accounts of programs that read and write.
+struct AdminBot: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "bot",
+        abstract: "Add and change bots.",
+        discussion: """
+            A bot that was written for Slack needs its tokens and this server's URL with /api/ \
+            at the end. People add it to groups like anybody else. "magpie admin user" \
+            disables and deletes it. docs/use/integrations.md has an example.
 
-                Examples:
-                  magpie admin bot add robin --command /deploy
-                  magpie admin bot list
-                """,
-            subcommands: [Add.self, List.self, Set.self, NewToken.self, Test.self])
-    }
+            Examples:
+              magpie admin bot add robin --command /deploy
+              magpie admin bot list
+            """,
+        subcommands: [Add.self, List.self, Set.self, NewToken.self, Test.self])
 }
 
-extension Admin.Bot {
+extension AdminBot {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Make a bot, and print its secrets.",

@@ -2,21 +2,20 @@ import ArgumentParser
 import ChatModel
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin conversation`: groups and direct conversations, without their messages.
-    struct Conversation: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "List conversations and their members, and name a group's owner.",
-            discussion: """
-                Examples:
-                  magpie admin conversation list
-                  magpie admin conversation add-owner ID bea
-                """,
-            subcommands: [List.self, Show.self, Members.self, AddOwner.self])
-    }
+/// `magpie admin conversation`: groups and direct conversations, without their messages.
+struct AdminConversation: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "conversation",
+        abstract: "List conversations and their members, and name a group's owner.",
+        discussion: """
+            Examples:
+              magpie admin conversation list
+              magpie admin conversation add-owner ID bea
+            """,
+        subcommands: [List.self, Show.self, Members.self, AddOwner.self])
 }
 
-extension Admin.Conversation {
+extension AdminConversation {
     /// The conversation that a command is about.
     struct Named: ParsableArguments {
         @Argument(

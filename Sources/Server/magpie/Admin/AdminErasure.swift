@@ -6,7 +6,7 @@ import WireProtocol
 struct AdminErasure: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "erasure",
-        abstract: "Check that erased content has left all disks, or remove it now.",
+        abstract: "Check that erased content has left the disks of all nodes, or hasten that.",
         discussion: """
             Examples:
               magpie admin erasure verify "a few words of the message"
@@ -16,7 +16,7 @@ struct AdminErasure: AsyncParsableCommand {
         subcommands: [Verify.self, Purge.self, Copies.self, DeleteCopy.self])
 }
 
-extension Admin.Erasure {
+extension AdminErasure {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Search the raw files of every node for a text.",

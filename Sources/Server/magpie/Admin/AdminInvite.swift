@@ -2,21 +2,20 @@ import ArgumentParser
 import ChatModel
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin invite`: links that let people in.
-    struct Invite: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Create, list and revoke invitations.",
-            discussion: """
-                Examples:
-                  magpie admin invite create --uses 30 --expires 2w
-                  magpie admin invite list
-                """,
-            subcommands: [Create.self, First.self, List.self, Revoke.self])
-    }
+/// `magpie admin invite`: links that let people in.
+struct AdminInvite: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "invite",
+        abstract: "Create, list and revoke invitations.",
+        discussion: """
+            Examples:
+              magpie admin invite create --uses 30 --expires 2w
+              magpie admin invite list
+            """,
+        subcommands: [Create.self, First.self, List.self, Revoke.self])
 }
 
-extension Admin.Invite {
+extension AdminInvite {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Print a link with which people make an account.",

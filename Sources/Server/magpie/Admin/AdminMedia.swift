@@ -4,69 +4,68 @@ import Foundation
 import MagpieServer
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin media …`
-    struct Media: AsyncParsableCommand {
+/// `magpie admin media …`
+struct AdminMedia: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "media",
+        abstract: "Look at uploaded files, and verify them.",
+        discussion: """
+            Examples:
+              magpie admin media status
+              magpie admin media verify
+            """,
+        subcommands: [Status.self, Verify.self], defaultSubcommand: Status.self)
+
+    struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Look at uploaded files, and verify them.",
+            abstract: "Show what each node stores, lacks and has yet to free.",
             discussion: """
-                Examples:
-                  magpie admin media status
+                Example:
+                  magpie admin media status --url http://127.0.0.1:8081
+                """)
+        @OptionGroup var target: Admin.Target
+
+        func run() async throws { try await target.show(ClusterCalls.media()) }
+    }
+
+    struct Verify: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Have every node read all its files, and mend damaged ones.",
+            discussion: """
+                Nodes read at the rate of the setting mediaRate, and go on if you interrupt \
+                this command. It ends with 0 when every node has its files intact, and with \
+                1 otherwise.
+
+                Example:
                   magpie admin media verify
-                """,
-            subcommands: [Status.self, Verify.self], defaultSubcommand: Status.self)
+                """)
+        @OptionGroup var target: Admin.Target
 
-        struct Status: AsyncParsableCommand {
-            static let configuration = CommandConfiguration(
-                abstract: "Show what each node stores, lacks and has yet to free.",
-                discussion: """
-                    Example:
-                      magpie admin media status --url http://127.0.0.1:8081
-                    """)
-            @OptionGroup var target: Target
+        /// Seconds without any progress after which the command gives up.
+        private static let patience = 45
 
-            func run() async throws { try await target.show(ClusterCalls.media()) }
+        func run() async throws {
+            let server = try await target.access.find()
+            let media = ClusterCalls.media()
+            var body = try await server.body(of: ClusterCalls.verifyMedia())
+            let before = try media.output(of: body)
+            var (now, stalled) = (before, 0)
+            while !now.isSettled(since: before), stalled < Self.patience {
+                try await ContinuousClock().sleep(for: .seconds(1))
+                body = try await server.body(of: media)
+                let next = try media.output(of: body)
+                stalled = next.work == now.work ? stalled + 1 : 0
+                now = next
+                Self.show(progress: now.work)
+            }
+            print(target.json ? String(decoding: body, as: UTF8.self) : now.verdict)
+            if !now.isSettled(since: before) || !now.isWhole { throw ExitCode.failure }
         }
 
-        struct Verify: AsyncParsableCommand {
-            static let configuration = CommandConfiguration(
-                abstract: "Have every node read all its files, and mend damaged ones.",
-                discussion: """
-                    Nodes read at the rate of the setting mediaRate, and go on if you interrupt \
-                    this command. It ends with 0 when every node has its files intact, and with \
-                    1 otherwise.
-
-                    Example:
-                      magpie admin media verify
-                    """)
-            @OptionGroup var target: Target
-
-            /// Seconds without any progress after which the command gives up.
-            private static let patience = 45
-
-            func run() async throws {
-                let server = try await target.access.find()
-                let media = ClusterCalls.media()
-                var body = try await server.body(of: ClusterCalls.verifyMedia())
-                let before = try media.output(of: body)
-                var (now, stalled) = (before, 0)
-                while !now.isSettled(since: before), stalled < Self.patience {
-                    try await ContinuousClock().sleep(for: .seconds(1))
-                    body = try await server.body(of: media)
-                    let next = try media.output(of: body)
-                    stalled = next.work == now.work ? stalled + 1 : 0
-                    now = next
-                    Self.show(progress: now.work)
-                }
-                print(target.json ? String(decoding: body, as: UTF8.self) : now.verdict)
-                if !now.isSettled(since: before) || !now.isWhole { throw ExitCode.failure }
-            }
-
-            private static func show(progress work: [UInt64]) {
-                guard work[0] + work[1] > 0 else { return }
-                let line = "\(megabytes(work[0])) left to read, \(megabytes(work[1])) to mend\n"
-                FileHandle.standardError.show(line)
-            }
+        private static func show(progress work: [UInt64]) {
+            guard work[0] + work[1] > 0 else { return }
+            let line = "\(megabytes(work[0])) left to read, \(megabytes(work[1])) to mend\n"
+            FileHandle.standardError.show(line)
         }
     }
 }

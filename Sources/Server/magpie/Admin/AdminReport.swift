@@ -2,22 +2,21 @@ import ArgumentParser
 import ChatModel
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin report`: what users complain about.
-    struct Report: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Read and close users' reports, and erase reported messages.",
-            discussion: """
-                Examples:
-                  magpie admin report list
-                  magpie admin report erase ID
-                  magpie admin report close ID
-                """,
-            subcommands: [List.self, Erase.self, Close.self])
-    }
+/// `magpie admin report`: what users complain about.
+struct AdminReport: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "report",
+        abstract: "Read and close users' reports, and erase reported messages.",
+        discussion: """
+            Examples:
+              magpie admin report list
+              magpie admin report erase ID
+              magpie admin report close ID
+            """,
+        subcommands: [List.self, Erase.self, Close.self])
 }
 
-extension Admin.Report {
+extension AdminReport {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the open reports, oldest first.",

@@ -3,22 +3,21 @@ import ChatModel
 import Foundation
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin retention`: how long messages and files are kept.
-    struct Retention: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Show or set how long messages and files are kept.",
-            discussion: """
-                Examples:
-                  magpie admin retention
-                  magpie admin retention set --text 1y --files 90d
-                  magpie admin retention exempt ID
-                """,
-            subcommands: [Show.self, Change.self, Exempt.self], defaultSubcommand: Show.self)
-    }
+/// `magpie admin retention`: how long messages and files are kept.
+struct AdminRetention: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "retention",
+        abstract: "Show or set how long messages and files are kept.",
+        discussion: """
+            Examples:
+              magpie admin retention
+              magpie admin retention set --text 1y --files 90d
+              magpie admin retention exempt ID
+            """,
+        subcommands: [Show.self, Change.self, Exempt.self], defaultSubcommand: Show.self)
 }
 
-extension Admin.Retention {
+extension AdminRetention {
     /// The server's retention in words; none if it keeps everything.
     static func limits(of server: OperatorAccess) async throws -> [String] {
         let answer = try await server.ask(RetentionCalls.getRetention())
@@ -72,7 +71,7 @@ extension Admin.Retention {
         @OptionGroup var target: Admin.Target
 
         private var given: [(part: Part, lifetime: Lifetime)] {
-            zip(Admin.Retention.options, [text, files, maxText, maxFiles]).compactMap {
+            zip(AdminRetention.options, [text, files, maxText, maxFiles]).compactMap {
                 option, lifetime in lifetime.map { (option.part, $0) }
             }
         }
@@ -92,7 +91,7 @@ extension Admin.Retention {
             var losses: [String] = []
             let delayMs = givenDelayMs ?? RetentionCalls.usualDelayMs
             if given.contains(where: { $0.lifetime.limit != nil }) {
-                let forecast = try await Admin.Retention.forecast(of: policy, at: server)
+                let forecast = try await AdminRetention.forecast(of: policy, at: server)
                 losses = shown.lines + ["These limits erase \(forecast.words) as of now."]
             }
             return Destruction(
@@ -130,7 +129,7 @@ extension Admin.Retention {
             if end {
                 let server = try await target.access.find()
                 let present = try await server.ask(RetentionCalls.getRetention())
-                let forecast = try await Admin.Retention.forecast(
+                let forecast = try await AdminRetention.forecast(
                     of: present.policy, unexempting: conversation, at: server)
                 if forecast.conversations != 0 {
                     losses = [
@@ -224,7 +223,7 @@ extension ServerRetention: ShownAnswer {
     /// The way back from all changes that still wait.
     private var undoing: [String] {
         guard let delay else { return [] }
-        let options = Admin.Retention.options.compactMap { name, part in
+        let options = AdminRetention.options.compactMap { name, part in
             let earlier = delay.meanwhile[keyPath: part]
             return earlier == policy[keyPath: part] ? nil : "\(name) \(earlier?.asTyped ?? "keep")"
         }

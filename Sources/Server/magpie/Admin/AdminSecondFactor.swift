@@ -2,7 +2,7 @@ import ArgumentParser
 import ChatModel
 import WireProtocol
 
-extension Admin.User {
+extension AdminUser {
     struct RemoveSecondFactor: DestroyingCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
             abstract: "Turn an account's second factor off, and sign its devices out.",

@@ -3,7 +3,7 @@ import ChatModel
 import WireProtocol
 
 // The commands that take something from an account.
-extension Admin.User {
+extension AdminUser {
     /// The option of the commands that dismiss an account.
     struct Keeping: ParsableArguments {
         @Flag(help: "Keep the bots' tokens and the webhooks that the account knows.")

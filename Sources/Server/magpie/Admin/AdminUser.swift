@@ -3,25 +3,24 @@ import ChatModel
 import MagpieServer
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin user`: accounts, as their operator sees them.
-    struct User: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "List, make, disable and delete accounts, and reset passwords.",
-            discussion: """
-                Examples:
-                  magpie admin user list
-                  magpie admin user reset-password bea
-                """,
-            subcommands: [
-                List.self, Show.self, Add.self, ResetPassword.self, SignOut.self, Disable.self,
-                Enable.self, Delete.self, MakeAdmin.self, RemoveAdmin.self, Invite.self,
-                RemoveSecondFactor.self, Restrict.self, Unrestrict.self,
-            ])
-    }
+/// `magpie admin user`: accounts, as their operator sees them.
+struct AdminUser: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "user",
+        abstract: "List, make, disable and delete accounts, and reset passwords.",
+        discussion: """
+            Examples:
+              magpie admin user list
+              magpie admin user reset-password bea
+            """,
+        subcommands: [
+            List.self, Show.self, Add.self, ResetPassword.self, SignOut.self, Disable.self,
+            Enable.self, Delete.self, MakeAdmin.self, RemoveAdmin.self, Invite.self,
+            RemoveSecondFactor.self, Restrict.self, Unrestrict.self,
+        ])
 }
 
-extension Admin.User {
+extension AdminUser {
     /// The account that a command is about.
     struct Named: ParsableArguments {
         @Argument(help: "The user name, or the account's id.") var name: String

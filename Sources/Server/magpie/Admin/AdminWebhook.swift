@@ -2,24 +2,23 @@ import ArgumentParser
 import ChatModel
 import WireProtocol
 
-extension Admin {
-    /// `magpie admin webhook`: URLs at which programs post to a group.
-    struct Webhook: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Create, list and revoke incoming webhooks.",
-            discussion: """
-                A webhook is a secret URL that takes messages in Slack's format and posts them to \
-                one group. docs/use/integrations.md has recipes.
+/// `magpie admin webhook`: URLs at which programs post to a group.
+struct AdminWebhook: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "webhook",
+        abstract: "Create, list and revoke incoming webhooks.",
+        discussion: """
+            A webhook is a secret URL that takes messages in Slack's format and posts them to \
+            one group. docs/use/integrations.md has recipes.
 
-                Examples:
-                  magpie admin webhook create --conversation ID --name Alerts
-                  magpie admin webhook list
-                """,
-            subcommands: [Create.self, List.self, Revoke.self])
-    }
+            Examples:
+              magpie admin webhook create --conversation ID --name Alerts
+              magpie admin webhook list
+            """,
+        subcommands: [Create.self, List.self, Revoke.self])
 }
 
-extension Admin.Webhook {
+extension AdminWebhook {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Print a new URL that posts to a group.",

@@ -7,7 +7,7 @@ struct Holdings {
     private let server: OperatorAccess
 
     /// Throws if there is no such account.
-    init(of named: Admin.User.Named, mayBeDeleted: Bool = false) async throws {
+    init(of named: AdminUser.Named, mayBeDeleted: Bool = false) async throws {
         server = try await named.target.access.find()
         account = try await server.ask(AccountAdminCalls.showAccount(named.name))
         guard mayBeDeleted || !account.user.isDeleted else {
@@ -54,7 +54,7 @@ struct Holdings {
     }
 
     /// The ways in that end with a dismissal, because the account knows their secrets.
-    func secrets(_ dismissal: Dismissal, _ keeping: Admin.User.Keeping) async throws -> [String] {
+    func secrets(_ dismissal: Dismissal, _ keeping: AdminUser.Keeping) async throws -> [String] {
         let request = InventoryCalls.listKnownSecrets(account.user.id.description)
         guard let known = try await server.askIfAllowed(request) else { return [] }
         var programs: [String] = []

@@ -81,7 +81,7 @@ struct Import: DestroyingCommand {
         let server = consent.dryRun ? nil : try await access.find()
         let base = try await server?.outsideURL()
         var retention: [String] = []
-        if let server { retention = try await Admin.Retention.limits(of: server) }
+        if let server { retention = try await AdminRetention.limits(of: server) }
         let (export, survey, named) = try await Blocking.run { try read() }
         let rights = ImportRights(survey.people, named: named)
         for line in rights.warnings(survey, of: export.program) { print(line.escaped) }
