@@ -1,5 +1,5 @@
 import ArgumentParser
-import ChatModel
+package import ChatModel
 import WireProtocol
 
 extension AdminUser {
@@ -32,4 +32,11 @@ extension AdminUser {
                 })
         }
     }
+}
+
+extension SecondFactorRequirement: ExpressibleByArgument {
+    /// The words for `--help`.
+    package static var allValueStrings: [String] { allCases.map(\.name) }
+
+    package init?(argument: String) { self.init(name: argument) }
 }

@@ -55,13 +55,6 @@ extension Admin {
     }
 }
 
-extension SecondFactorRequirement: ExpressibleByArgument {
-    /// The words for `--help`.
-    package static var allValueStrings: [String] { allCases.map(\.name) }
-
-    package init?(argument: String) { self.init(name: argument) }
-}
-
 extension SettingsCalls.Choices: ShownAnswer {
     var lines: [String] {
         let groups = defaultGroups.map { "\($0.id) \($0.title)" }

@@ -1,16 +1,19 @@
 import ChatEngine
-import ChatModel
-import LSMTree
+package import ChatModel
+package import LSMTree
 
 /// Finds the users whose sockets must close because they lack a required second factor.
 ///
 /// A new requirement, a new operator and a factor that is turned off all lead there, also through a
 /// snapshot. So the sweep goes round all who are online, a bounded number at each tick.
-struct SecondFactorSweep {
+package struct SecondFactorSweep {
     private static let usersPerTick: Int = 500
     private var rest: ArraySlice<UserID> = []
 
-    mutating func next(_ rows: Snapshot, online: () -> [UserID]) -> [UserID] {
+    package init() {}
+
+    /// Those among the next users whose sockets must close.
+    package mutating func next(_ rows: Snapshot, online: () -> [UserID]) -> [UserID] {
         let queries = ChatQueries(rows)
         guard (try? queries.secondFactorRequirement()) != .nobody else { return [] }
         if rest.isEmpty { rest = online()[...] }
