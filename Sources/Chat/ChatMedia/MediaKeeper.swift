@@ -46,7 +46,8 @@ package final class MediaKeeper: Sendable {
 
     /// For a file that no node can read.
     package static let damaged: ServiceError = ServiceError(
-        .internal, "the file is damaged; its operator can use 'magpie-dump blob restore'")
+        .internal, "the file is damaged; its operator can use 'magpie-dump blob restore'",
+        reason: "file_damaged")
     private static let unreachable = ServiceError(
         .unavailable, "no node that has this file can be reached; try again later",
         retryAfterMs: 2_000)
@@ -141,7 +142,7 @@ package final class MediaKeeper: Sendable {
         if cluster.isAlone { return nil }
         let voters = cluster.voters
         let present = voters.count { $0 == cluster.node || cluster.isConnected($0) }
-        return present * 2 > voters.count ? nil : .tooFewCopies
+        return present * 2 > voters.count ? nil : Offers.tooFewCopies
     }
 
     /// Draws the id of an upload, if possible in a shard that is up and whose files this node

@@ -7,6 +7,10 @@ import ShardStore
 /// Uploads that wait until a majority of the voters has synced them.
 // Confined to the media lane.
 final class Offers: @unchecked Sendable {
+    static let tooFewCopies: ServiceError = ServiceError(
+        .unavailable, "too few nodes can take a copy of the file; try again later",
+        retryAfterMs: 2_000)
+
     private struct Offer {
         let record: BlobRecord
         let answer: Answer<Void>
@@ -42,7 +46,7 @@ final class Offers: @unchecked Sendable {
 
     private func turn(_ blob: BlobID) {
         guard let offer = offers[blob] else { return }
-        guard offer.silentTurns < Self.silentTurnsMax else { return end(blob, .tooFewCopies) }
+        guard offer.silentTurns < Self.silentTurnsMax else { return end(blob, Self.tooFewCopies) }
         offers[blob]?.silentTurns += 1
         for node in site.holders(of: blob) where [nil, .copying].contains(offer.replies[node]) {
             site.send(.offer(offer.record), to: node)
@@ -67,7 +71,7 @@ final class Offers: @unchecked Sendable {
         #endif
         if replies.count(where: { $0 == .held }) >= needed { return end(blob, nil) }
         if replies.count(where: { $0 != .noRoom && $0 != .failed }) < needed {
-            end(blob, .tooFewCopies)
+            end(blob, Self.tooFewCopies)
         }
     }
 
@@ -76,10 +80,4 @@ final class Offers: @unchecked Sendable {
         guard let error else { return offer.answer(.success(())) }
         offer.answer(.failure(offer.replies.values.contains(.noRoom) ? .diskIsFull : error))
     }
-}
-
-extension ServiceError {
-    static let tooFewCopies = ServiceError(
-        .unavailable, "too few nodes can take a copy of the file; try again later",
-        retryAfterMs: 2_000)
 }

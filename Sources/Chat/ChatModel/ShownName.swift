@@ -3,12 +3,12 @@
 /// writing.
 package enum ShownName {
     /// Why a text is none, or nil when it is one.
-    package static func objection(to text: String, field: String) -> String? {
+    package static func objection(to text: String, field: String) -> ServiceError? {
         guard let wrong = text.unicodeScalars.first(where: { !isPlain($0) }) else { return nil }
         let code = String(wrong.value, radix: 16, uppercase: true)
         let number = String(repeating: "0", count: max(0, 4 - code.count)) + code
-        return
-            "\(field): has a line break or an invisible control character, U+\(number): remove it"
+        return .invalid(
+            field, "has a line break or an invisible control character, U+\(number): remove it")
     }
 
     /// The text without what has no place in it.

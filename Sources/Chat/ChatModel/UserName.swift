@@ -30,9 +30,9 @@ package enum UserName {
     }
 
     /// Why a text is no user name, or nil when it is one.
-    package static func objection(to name: String) -> String? {
+    package static func objection(to name: String) -> ServiceError? {
         name.utf8.allSatisfy(isAllowed) && (3...32).contains(name.utf8.count)
-            ? nil : "username: 3 to 32 of a-z 0-9 _ . -"
+            ? nil : .invalid("username", "3 to 32 of a-z 0-9 _ . -")
     }
 
     /// A valid name that resembles any text or email address, with room for a suffix.

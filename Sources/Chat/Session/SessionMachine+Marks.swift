@@ -15,7 +15,7 @@ extension SessionMachine {
             return
         }
         guard marks.allSatisfy({ $0.delivered != nil || $0.read != nil }) else {
-            if id != nil { refuse(id, .invalidArgument, "marks: delivered or read is needed") }
+            if id != nil { send(.error(.invalid("marks", "delivered or read is needed")), id: id) }
             return
         }
         let waiting = asked.count + markIDs.count

@@ -323,8 +323,8 @@ public final class ChatClient: Sendable {
     private func results(of query: SearchQuery) async throws(ChatError) -> ChatSearchResults {
         let view = try await call {
             if let room = query.conversation, try await encryption?.isEncrypted(room) == true {
-                throw ServiceError(
-                    .invalidArgument, "conversation: is encrypted, so the server cannot search it")
+                throw ServiceError.invalid(
+                    "conversation", "is encrypted, so the server cannot search it")
             }
             return try await api.search(query, token: token)
         }
@@ -487,7 +487,7 @@ public final class ChatClient: Sendable {
     /// The identifier in the argument of this name.
     package func id<Kind>(_ text: String, _ name: String) throws(ChatError) -> Identifier<Kind> {
         guard let id = Identifier<Kind>(text) else {
-            throw ChatError(ServiceError(.invalidArgument, "\(name): is not a UUID"))
+            throw ChatError(ServiceError.invalid(name, "is not a UUID"))
         }
         return id
     }

@@ -4,7 +4,11 @@ package import ChatModel
 public struct ChatError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The protocol's code: `not_found`, `conflict`, `unavailable`, …
     public let code: String
-    /// One sentence.
+    /// Tells errors of one code apart, such as `wrong_code`. Nil if the code says all.
+    public let reason: String?
+    /// The argument that is at fault, if it is one.
+    public let field: String?
+    /// One sentence for people. Its words may change.
     public let detail: String
     /// When a later try may succeed, if the server said.
     public let retryAfterMs: UInt64?
@@ -13,14 +17,14 @@ public struct ChatError: Error, Equatable, Sendable, CustomStringConvertible {
     public var description: String { "\(code): \(detail)" }
 
     package init(_ error: ServiceError) {
-        code = error.code.rawValue
+        (code, reason, field) = (error.code.rawValue, error.reason, error.field)
         detail = error.detail
         retryAfterMs = error.retryAfterMs
     }
 
     /// For a refusal that no server makes.
     package init(code: String, detail: String) {
-        (self.code, self.detail, retryAfterMs) = (code, detail, nil)
+        (self.code, self.detail, reason, field, retryAfterMs) = (code, detail, nil, nil, nil)
     }
 
     package init(_ error: any Error) {

@@ -28,17 +28,17 @@ struct Entrance {
         of: NodeScout.News.self, bufferingPolicy: .bufferingNewest(64))
 
     init(urls: [String], authority: String?, store: (any OutboxStore)?) throws(ChatError) {
-        guard !urls.isEmpty else { throw Self.refusal("urls: names no server") }
+        guard !urls.isEmpty else { throw Self.refusal("urls", "names no server") }
         addresses = try urls.map { url throws(ChatError) in
             guard let address = ServerAddress(url) else {
-                throw Self.refusal("url: is not https://HOST[:PORT][/PATH]")
+                throw Self.refusal("url", "is not https://HOST[:PORT][/PATH]")
             }
             return address
         }.withoutRepeats
         do {
             trust = try authority.map { try ServerTrust(authorityFile: $0) } ?? .system
         } catch {
-            throw Self.refusal("authority: is no PEM file of certificates")
+            throw Self.refusal("authority", "is no PEM file of certificates")
         }
         self.store = store
         router = NodeRouter(
@@ -51,7 +51,7 @@ struct Entrance {
         do {
             return try await store?.open() ?? [:]
         } catch {
-            throw Self.refusal("outbox: cannot be opened: \(error)")
+            throw Self.refusal("outbox", "cannot be opened: \(error)")
         }
     }
 
@@ -61,7 +61,7 @@ struct Entrance {
         await store?.close()
     }
 
-    private static func refusal(_ detail: String) -> ChatError {
-        ChatError(ServiceError(.invalidArgument, detail))
+    private static func refusal(_ field: String, _ text: String) -> ChatError {
+        ChatError(.invalid(field, text))
     }
 }

@@ -52,7 +52,7 @@ extension ChatClient {
             records = try await store.open()
         } catch {
             throw ChatError(
-                ServiceError(.invalidArgument, "encryption: cannot be opened: \(error)"))
+                ServiceError.invalid("encryption", "cannot be opened: \(error)"))
         }
         do {
             let all = try Memories.all(in: records)

@@ -75,7 +75,8 @@ extension SafetyNumber {
     /// Throws unless a number that somebody has told has these digits.
     static func require(_ theirs: String, toBe digits: String) throws {
         guard digits.filter(\.isNumber) == theirs.filter({ !$0.isWhitespace }) else {
-            throw ServiceError(.conflict, "safetyNumber: is not the one that this device has")
+            throw ServiceError(
+                .conflict, field: "safetyNumber", "is not the one that this device has")
         }
     }
 }

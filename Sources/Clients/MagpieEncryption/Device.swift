@@ -120,7 +120,7 @@ final class Device: Sendable {
     /// The device stays locked if the newest is not among them.
     func learn(_ phrase: String) async throws {
         guard let secret = try? RecoveryPhrase.secret(of: phrase) else {
-            throw ServiceError(.invalidArgument, "phrase: is not twelve words that belong together")
+            throw ServiceError.invalid("phrase", "is not twelve words that belong together")
         }
         try await turns.take(memory.user) {
             let stored = try await watch.own()
@@ -129,7 +129,8 @@ final class Device: Sendable {
                     .first
             }
             guard let opened = open(secret) else {
-                throw ServiceError(.permissionDenied, "phrase: opens no key backup of this account")
+                throw ServiceError(
+                    .permissionDenied, field: "phrase", "opens no key backup of this account")
             }
             let found = [opened] + opened.earlierSecrets.compactMap(open)
             let isNewest = opened.stored == stored.first && !isEarlier(opened.stored)

@@ -9,7 +9,7 @@ internal import Synchronization
 struct EncryptedTransfers: FileEncrypting {
     private static let opaqueType = "application/octet-stream"
     private static let forged = ServiceError(
-        .conflict, "file: is not the one that its sender has encrypted")
+        .conflict, field: "file", "is not the one that its sender has encrypted")
 
     let transfers: FileTransfers
     let random: any RandomSource
@@ -50,7 +50,7 @@ struct EncryptedTransfers: FileEncrypting {
             do {
                 return try encryptor.withLock { try $0.read(range, from: plain.read) }
             } catch is FileEncryptor.FileChanged {
-                throw ServiceError(.invalidArgument, "path: the file changed during its upload")
+                throw ServiceError.invalid("path", "the file changed during its upload")
             }
         }
         let blob = try await transfers.upload(body, name: "").reference.blob

@@ -173,7 +173,7 @@ final class Keeper: Sendable {
             }
             guard strangers.isEmpty else {
                 throw ServiceError(
-                    .conflict, "members: the conversation also has \(strangers.sorted())")
+                    .conflict, field: "members", "the conversation also has \(strangers.sorted())")
             }
             if view.keyEpoch == nil, memory.read({ $0.conversations[id] }) == nil {
                 members[own.user] = own.identity

@@ -104,7 +104,7 @@ final class Reader: Sendable {
     {
         guard let entry = try await entry(at: seq, in: id), let origin = entry.origin,
             case .message(let message) = entry.body, !message.isErased
-        else { throw ServiceError(.notFound, "target: there is no such message") }
+        else { throw ServiceError(.notFound, field: "target", "there is no such message") }
         guard origin.sender == memory.user, message.content.encrypted != nil else {
             throw ServiceError(.permissionDenied, "only one's own encrypted messages are edited")
         }
@@ -113,7 +113,9 @@ final class Reader: Sendable {
         guard case .opened(let opened) = try await open(entry, from: origin, &keyring),
             memory.read(\.ownKeys).contains(where: { $0.keys.identity == opened.signer }),
             isFirst(origin, at: seq)
-        else { throw ServiceError(.conflict, "target: this device cannot read the message") }
+        else {
+            throw ServiceError(.conflict, field: "target", "this device cannot read the message")
+        }
         return (origin, opened.content)
     }
 
@@ -135,7 +137,7 @@ final class Reader: Sendable {
             var thread = opened.content.thread, thread.link == outer
         else {
             throw ServiceError(
-                .conflict, "thread: this device cannot verify that reply; name its root")
+                .conflict, field: "thread", "this device cannot verify that reply; name its root")
         }
         thread.link.isAlsoInConversation = link.isAlsoInConversation
         return thread

@@ -5,6 +5,8 @@ internal import Synchronization
 /// Runs the steps before writing up to their decision, and keeps the result until something happens
 /// that could change it. Callers hold the conversation's turn in ``Keeper``.
 final class Surveyor: Sendable {
+    static let notAMember: ServiceError = ServiceError(.permissionDenied, "you are not a member")
+
     /// What the server claims of an encrypted conversation, and what follows from it.
     struct Survey: Sendable {
         let history: KeyEpochs.History
@@ -63,7 +65,7 @@ final class Surveyor: Sendable {
         }
         let view = try await server.conversation(id)
         var members = history.valid.last?.members ?? [:]
-        var obstacle = view.state.hasLeft ? ServiceError.notAMember : nil
+        var obstacle = view.state.hasLeft ? Self.notAMember : nil
         do {
             if obstacle == nil { members = try await self.members(of: view, after: history.valid) }
         } catch let error as ServiceError where error.code == .conflict {
@@ -106,11 +108,7 @@ final class Surveyor: Sendable {
         guard users.count <= countMax, view.memberCount <= countMax else {
             throw ServiceError(.conflict, "the conversation has more than \(countMax) members")
         }
-        guard users.contains(memory.user) else { throw ServiceError.notAMember }
+        guard users.contains(memory.user) else { throw Self.notAMember }
         return try await watch.identities(of: users.sorted(), after: keyEpochs)
     }
-}
-
-extension ServiceError {
-    static let notAMember = ServiceError(.permissionDenied, "you are not a member")
 }

@@ -5,6 +5,9 @@ internal import Platform
 
 /// Turns a plain send or edit into what goes to the server at one try.
 struct Writer: Sendable {
+    private static let foreignFile: ServiceError = ServiceError.invalid(
+        "files", "upload each file for this conversation, with upload(…, for:)")
+
     let memory: Memory
     let keeper: Keeper
     let reader: Reader
@@ -15,17 +18,17 @@ struct Writer: Sendable {
     func check(_ files: [ChatFile], for id: ConversationID) throws(ServiceError) {
         let isEncrypted = memory.hasSeenEncryption(in: id)
         guard files.allSatisfy({ $0.conversation == (isEncrypted ? id : nil) }) else {
-            throw .foreignFile
+            throw Self.foreignFile
         }
     }
 
     func prepare(_ request: MessageRequest, _ draft: inout Draft) async throws -> MessageRequest {
         guard let id = request.conversation else {
-            throw ServiceError(.invalidArgument, "conversation: is missing")
+            throw ServiceError.invalid("conversation", "is missing")
         }
         guard try await keeper.pen(for: id) != nil else {
             guard !draft.files.contains(where: \.isEncrypted) else {
-                throw ServiceError.foreignFile
+                throw Self.foreignFile
             }
             return request
         }
@@ -62,7 +65,7 @@ struct Writer: Sendable {
         var (cid, content) = (request.cid, Content(text: plain.text, writtenMs: draft.writtenMs))
         // The server cannot check these limits any more.
         guard plain.text.utf8.count <= Limits().textBytes else {
-            throw ServiceError(.tooLarge, "text: longer than \(Limits().textBytes) bytes")
+            throw ServiceError(.tooLarge, field: "text", "longer than \(Limits().textBytes) bytes")
         }
         if case .edit(let target, _) = request.change {
             let (origin, before) = try await reader.ownMessage(at: target, in: id)
@@ -77,7 +80,7 @@ struct Writer: Sendable {
         }
         if let seq = plain.replyTo, seq != content.thread?.link.root {
             guard let answered = try await reader.origin(at: seq, in: id) else {
-                throw ServiceError(.notFound, "replyTo: there is no such message")
+                throw ServiceError(.notFound, field: "replyTo", "there is no such message")
             }
             content.replyTo = Content.Original(seq: seq, cid: answered.cid)
         }
@@ -87,18 +90,13 @@ struct Writer: Sendable {
             }
             let file = draft.files[index]
             guard let key = file.key, file.conversation == id else {
-                throw ServiceError.foreignFile
+                throw Self.foreignFile
             }
             content.media.append(Content.File(file.reference, key: key))
         }
         guard !content.text.isEmpty || !content.media.isEmpty else {
-            throw ServiceError(.invalidArgument, "text: must not be empty without media")
+            throw ServiceError.invalid("text", "must not be empty without media")
         }
         return (cid, content)
     }
-}
-
-extension ServiceError {
-    fileprivate static let foreignFile = ServiceError(
-        .invalidArgument, "files: upload each file for this conversation, with upload(…, for:)")
 }

@@ -1,5 +1,3 @@
-package import Bytes
-
 /// What went wrong, under the same names over HTTP and WebSocket.
 package enum ErrorCode: String, Sendable, CaseIterable {
     case invalidArgument = "invalid_argument"
@@ -44,18 +42,52 @@ package enum ErrorCode: String, Sendable, CaseIterable {
 }
 
 /// A refusal that a client sees: nothing was changed, except with `no_quorum` (outcome unknown).
+///
+/// Programs tell errors apart by ``code``, ``reason`` and ``field``, which never change. An error
+/// that code compares with must have a reason.
 package struct ServiceError: Error, Equatable, Sendable {
-    /// The stable code.
+    /// While it is set, every error has other words. Tests show by it that nothing reads them.
+    package static let isReworded: TaskLocal<Bool> = TaskLocal(wrappedValue: false)
+
     package let code: ErrorCode
-    /// One sentence that names the thing and, where there is one, the remedy.
-    package let detail: String
+    /// Tells it from the other errors of its code; nil if the code says all.
+    package let reason: String?
+    /// The part of the request that is at fault.
+    package let field: String?
     /// When to try again.
     package let retryAfterMs: Milliseconds?
+    private let sentence: String
 
-    package init(_ code: ErrorCode, _ detail: String, retryAfterMs: Milliseconds? = nil) {
-        self.code = code
-        self.detail = detail
-        self.retryAfterMs = retryAfterMs
+    /// The text names the thing and, where there is one, the remedy.
+    package init(
+        _ code: ErrorCode, field: String? = nil, _ text: String, reason: String? = nil,
+        retryAfterMs: Milliseconds? = nil
+    ) {
+        (self.code, self.reason, self.field) = (code, reason, field)
+        (sentence, self.retryAfterMs) = (text, retryAfterMs)
+    }
+
+    /// For a field whose value no request may have.
+    package static func invalid(_ field: String, _ text: String) -> ServiceError {
+        ServiceError(.invalidArgument, field: field, text)
+    }
+
+    /// One sentence for people, which begins with the field if there is one.
+    package var detail: String {
+        (field.map { "\($0): " } ?? "") + (Self.isReworded.get() ? sentence.uppercased() : sentence)
+    }
+
+    /// The same error under another code.
+    package func with(code: ErrorCode) -> ServiceError {
+        ServiceError(code, field: field, sentence, reason: reason, retryAfterMs: retryAfterMs)
+    }
+
+    /// Errors with a reason are equal whatever their words are.
+    package static func == (left: Self, right: Self) -> Bool {
+        guard left.code == right.code, left.reason == right.reason else { return false }
+        return left.reason != nil
+            || left.field == right.field && left.sentence == right.sentence
+                && left.retryAfterMs == right.retryAfterMs
     }
 
     /// Waiting may cure it.
@@ -63,29 +95,18 @@ package struct ServiceError: Error, Equatable, Sendable {
 
     /// For what needs a higher ``ShardLevel`` than the cluster has reached.
     package static let olderNodes = ServiceError(
-        .unavailable, "not every node runs this release yet: start or upgrade the others first")
+        .unavailable, "not every node runs this release yet: start or upgrade the others first",
+        reason: "older_nodes")
     /// For a command that reached a shard behind its split; the node routes it again.
     package static let slotMoved = ServiceError(
-        .unavailable, "the shard was just split: repeat the request", retryAfterMs: 100)
+        .unavailable, "the shard was just split: repeat the request", reason: "slot_moved",
+        retryAfterMs: 100)
     /// For what needs a shard of which no node answers.
     package static let shardIsDown = ServiceError(
         .unavailable, "the nodes that keep this data cannot be reached: try again later",
+        reason: "shard_down",
         retryAfterMs: 2_000)
 }
 
 /// What became of a request to the node.
 package typealias Answer<Value> = @Sendable (Result<Value, ServiceError>) -> Void
-
-extension ServiceError: Portable {
-    package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(
-            ErrorCode(rawValue: try reader.read()) ?? .internal, try reader.read(),
-            retryAfterMs: try reader.readOptionalVarint())
-    }
-
-    package func write(to writer: inout ByteWriter) {
-        writer.write(text: code.rawValue)
-        writer.write(text: detail)
-        writer.write(optionalVarint: retryAfterMs)
-    }
-}

@@ -9,7 +9,8 @@ import Synchronization
 /// A download whose head comes from the node and whose body from the cache. The node gets the
 /// client's own request as a `HEAD`, so it alone decides on rights, ranges and fields.
 final class CachedDownload: FileOrigin {
-    private static let notGranted = ServiceError(.unavailable, "the server does not give the file")
+    private static let notGranted = ServiceError(
+        .unavailable, "the server does not give the file", reason: "not_granted")
 
     private let call: UpstreamCall
     private let granted = Mutex<(head: HTTPClientResponse, range: Range<UInt64>)?>(nil)

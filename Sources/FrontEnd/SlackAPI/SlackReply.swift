@@ -111,7 +111,8 @@ struct SlackError: Error {
         do {
             return try await body()
         } catch let error as ServiceError {
-            throw words[error.code].map { SlackError($0, error.detail) } ?? SlackError(error)
+            let word = error.reason == "too_many_reactions" ? error.reason : words[error.code]
+            throw word.map { SlackError($0, error.detail) } ?? SlackError(error)
         }
     }
 }

@@ -62,22 +62,24 @@ package final class WebPushSender: PushSender {
     /// Refuses a subscription that no push could reach. The addresses of a name are checked at each
     /// push.
     package func check(_ subscription: PushSubscription) throws(ServiceError) {
-        func refusal(_ detail: String) -> ServiceError { ServiceError(.invalidArgument, detail) }
         guard let endpoint = WebAddress(subscription.endpoint) else {
-            throw refusal("endpoint: must be an https URL")
+            throw ServiceError.invalid("endpoint", "must be an https URL")
         }
-        if let objection = rule.objection(to: endpoint) { throw refusal("endpoint: \(objection)") }
+        if let objection = rule.objection(to: endpoint) {
+            throw ServiceError.invalid("endpoint", objection)
+        }
         guard P256.isPoint(subscription.publicKey) else {
-            throw refusal("keys.p256dh: is not an uncompressed point on P-256")
+            throw ServiceError.invalid("keys.p256dh", "is not an uncompressed point on P-256")
         }
         guard subscription.secret.count == PushEncryption.secretBytes else {
-            throw refusal("keys.auth: is not \(PushEncryption.secretBytes) bytes")
+            throw ServiceError.invalid("keys.auth", "is not \(PushEncryption.secretBytes) bytes")
         }
         guard WebAddress(subscription.page) != nil,
             subscription.page.utf8.count <= PushSubscription.pageBytesMax
         else {
-            throw refusal(
-                "page: must be a URL of at most \(PushSubscription.pageBytesMax) bytes, "
+            throw ServiceError.invalid(
+                "page",
+                "must be a URL of at most \(PushSubscription.pageBytesMax) bytes, "
                     + "without a fragment")
         }
     }

@@ -4,17 +4,14 @@ internal import SwiftProtobuf
 
 /// Checks of single fields. Every refusal is `invalid_argument` and names the field.
 enum FieldReader {
-    /// A refusal that names the field.
-    static func refusal(_ field: String, _ problem: String) -> ServiceError {
-        ServiceError(.invalidArgument, "\(field): \(problem)")
-    }
-
     /// An identifier that must be there.
     static func identifier<Kind>(
         _ text: String, _ field: String
     ) throws(ServiceError) -> Identifier<Kind> {
-        guard !text.isEmpty else { throw refusal(field, "is missing") }
-        guard let id = Identifier<Kind>(text) else { throw refusal(field, "is not a UUID") }
+        guard !text.isEmpty else { throw ServiceError.invalid(field, "is missing") }
+        guard let id = Identifier<Kind>(text) else {
+            throw ServiceError.invalid(field, "is not a UUID")
+        }
         return id
     }
 
@@ -22,7 +19,7 @@ enum FieldReader {
     static func identifiers<Kind>(
         _ texts: [String], _ field: String, max: Int
     ) throws(ServiceError) -> [Identifier<Kind>] {
-        guard texts.count <= max else { throw refusal(field, "more than \(max)") }
+        guard texts.count <= max else { throw ServiceError.invalid(field, "more than \(max)") }
         return try texts.enumerated().map { index, text throws(ServiceError) in
             try identifier(text, "\(field)[\(index)]")
         }
@@ -30,13 +27,15 @@ enum FieldReader {
 
     /// The seq of an entry: at least 1.
     static func sequence(_ value: UInt64, _ field: String) throws(ServiceError) -> EntrySequence {
-        guard value > 0 else { throw refusal(field, "must be at least 1") }
+        guard value > 0 else { throw ServiceError.invalid(field, "must be at least 1") }
         return value
     }
 
     /// Text of at most `max` bytes.
     static func text(_ text: String, _ field: String, max: Int) throws(ServiceError) -> String {
-        guard text.utf8.count <= max else { throw refusal(field, "longer than \(max) bytes") }
+        guard text.utf8.count <= max else {
+            throw ServiceError.invalid(field, "longer than \(max) bytes")
+        }
         return text
     }
 
@@ -48,14 +47,14 @@ enum FieldReader {
         let replyTo = wire.hasReplyTo ? wire.replyTo : nil
         guard text.utf8.count <= limits.textBytes else {
             throw ServiceError(
-                .tooLarge, "\(field)text: longer than \(limits.textBytes) bytes")
+                .tooLarge, field: "\(field)text", "longer than \(limits.textBytes) bytes")
         }
         guard media.count <= limits.mediaPerMessage else {
-            throw refusal("\(field)media", "more than \(limits.mediaPerMessage)")
+            throw ServiceError.invalid("\(field)media", "more than \(limits.mediaPerMessage)")
         }
         let encrypted = try encrypted(wire, field)
         guard isEdit || !text.isEmpty || !media.isEmpty || encrypted != nil else {
-            throw refusal("\(field)text", "is empty, and there is no media")
+            throw ServiceError.invalid("\(field)text", "is empty, and there is no media")
         }
         if let replyTo { _ = try sequence(replyTo, "\(field)replyTo") }
         if let link = wire.link { _ = try sequence(link.root, "\(field)thread") }
@@ -81,18 +80,18 @@ enum FieldReader {
     ) throws(ServiceError) -> [UInt8]? {
         if wire.encrypted.isEmpty { return nil }
         guard let message = EncryptedMessage([UInt8](wire.encrypted)) else {
-            throw refusal("\(field)encrypted", "has a wrong length or version")
+            throw ServiceError.invalid("\(field)encrypted", "has a wrong length or version")
         }
         guard wire.text.isEmpty, !wire.hasReplyTo else {
             let name = wire.text.isEmpty ? "replyTo" : "text"
-            throw refusal(field + name, "must not stand beside encrypted")
+            throw ServiceError.invalid(field + name, "must not stand beside encrypted")
         }
         return message.bytes
     }
 
     static func look(_ wire: WireMedia, _ path: String) throws(ServiceError) -> Look {
         guard [0, Look.previewBytes].contains(wire.preview.count) else {
-            throw refusal("\(path).preview", "is not \(Look.previewBytes) bytes")
+            throw ServiceError.invalid("\(path).preview", "is not \(Look.previewBytes) bytes")
         }
         return Look(
             width: wire.hasWidth ? wire.width : nil, height: wire.hasHeight ? wire.height : nil,
@@ -108,11 +107,13 @@ enum FieldReader {
         do {
             return try WireCodec.parse(type, bytes, encoding)
         } catch {
-            guard encoding == .json else { throw refusal(what, "is no protobuf message") }
+            guard encoding == .json else {
+                throw ServiceError.invalid(what, "is no protobuf message")
+            }
             let fault = JSONMembers.fault(in: bytes) {
                 (try? WireCodec.parse(type, $0, .json)) != nil
             }
-            throw refusal(fault ?? what, problem(error))
+            throw ServiceError.invalid(fault ?? what, problem(error))
         }
     }
 

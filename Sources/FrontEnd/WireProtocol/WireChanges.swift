@@ -43,18 +43,18 @@ extension ClientFrameDecoder {
                 .edit(target, try FieldReader.content(edit, "edit.", limits, isEdit: true))
             }
         case .erase(let erase):
-            guard erase.forAll else { throw FieldReader.refusal("erase.forAll", "must be true") }
+            guard erase.forAll else { throw ServiceError.invalid("erase.forAll", "must be true") }
             return try erase.request("erase") { .erase($0) }
         case .react(let react):
             guard let emoji = Reaction.emoji(react.emoji) else {
-                throw FieldReader.refusal("react.emoji", "is not one emoji")
+                throw ServiceError.invalid("react.emoji", "is not one emoji")
             }
             return try react.request("react") {
                 .annotate($0, .reaction(emoji, isRemoved: react.remove))
             }
         case .pin(let pin):
             return try pin.request("pin") { .annotate($0, .pin(isRemoved: pin.remove)) }
-        default: throw FieldReader.refusal("frame", "is not known")
+        default: throw ServiceError.invalid("frame", "is not known")
         }
     }
 
@@ -66,7 +66,7 @@ extension ClientFrameDecoder {
         case .conversation(let text):
             target = .conversation(try FieldReader.identifier(text, "send.conversation"))
         case .user(let text): target = .user(try FieldReader.identifier(text, "send.user"))
-        case nil: throw FieldReader.refusal("send.conversation", "conversation or user is missing")
+        case nil: throw ServiceError.invalid("send.conversation", "conversation or user is missing")
         }
         return .send(
             target, cid: try FieldReader.identifier(send.cid, "send.cid"),

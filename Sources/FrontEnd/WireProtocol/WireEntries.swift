@@ -116,7 +116,7 @@ extension WireViews {
             return .expiry(Expiry(upTo: expiry.upTo, isOfFiles: expiry.filesOnly))
         case .membership(let membership):
             guard let change = MembershipChange(membership.change) else {
-                throw FieldReader.refusal("membership.change", "is not known")
+                throw ServiceError.invalid("membership.change", "is not known")
             }
             return .membership(
                 user: try FieldReader.identifier(membership.user, "membership.user"),

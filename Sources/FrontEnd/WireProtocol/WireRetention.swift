@@ -20,7 +20,7 @@ extension WireRetention {
     /// As a client may choose it.
     func choice(_ field: String) throws(ServiceError) -> Retention {
         guard Milliseconds(max(text.seconds, files.seconds)) * 1_000 <= Lifetime.msMax else {
-            throw FieldReader.refusal(field, "is more than 30 years")
+            throw ServiceError.invalid(field, "is more than 30 years")
         }
         return Retention(text: retention.text, files: retention.files)
     }

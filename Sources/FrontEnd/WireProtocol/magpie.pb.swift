@@ -3167,6 +3167,10 @@ nonisolated struct WireErrorAnswer: Sendable {
   /// Clears the value of `retryAfterMs`. Subsequent reads from it will return its default value.
   mutating func clearRetryAfterMs() {self._retryAfterMs = nil}
 
+  var reason: String = String()
+
+  var field: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3972,6 +3976,10 @@ nonisolated struct WireProblem: Sendable {
   var hasRetryAfterMs: Bool {self._retryAfterMs != nil}
   /// Clears the value of `retryAfterMs`. Subsequent reads from it will return its default value.
   mutating func clearRetryAfterMs() {self._retryAfterMs = nil}
+
+  var reason: String = String()
+
+  var field: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9465,7 +9473,7 @@ nonisolated extension WireDone: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireErrorAnswer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ErrorAnswer"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}detail\0\u{3}retry_after_ms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}detail\0\u{3}retry_after_ms\0\u{1}reason\0\u{1}field\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9476,6 +9484,8 @@ nonisolated extension WireErrorAnswer: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 1: try { try decoder.decodeSingularStringField(value: &self.code) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.detail) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self._retryAfterMs) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.field) }()
       default: break
       }
     }
@@ -9495,6 +9505,12 @@ nonisolated extension WireErrorAnswer: SwiftProtobuf.Message, SwiftProtobuf._Mes
     try { if let v = self._retryAfterMs {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
     } }()
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 4)
+    }
+    if !self.field.isEmpty {
+      try visitor.visitSingularStringField(value: self.field, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -9502,6 +9518,8 @@ nonisolated extension WireErrorAnswer: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.code != rhs.code {return false}
     if lhs.detail != rhs.detail {return false}
     if lhs._retryAfterMs != rhs._retryAfterMs {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.field != rhs.field {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10635,7 +10653,7 @@ nonisolated extension WirePresenceList: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireProblem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Problem"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}type\0\u{1}title\0\u{1}status\0\u{1}code\0\u{1}detail\0\u{3}retry_after_ms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}type\0\u{1}title\0\u{1}status\0\u{1}code\0\u{1}detail\0\u{3}retry_after_ms\0\u{1}reason\0\u{1}field\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10649,6 +10667,8 @@ nonisolated extension WireProblem: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 4: try { try decoder.decodeSingularStringField(value: &self.code) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.detail) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._retryAfterMs) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.field) }()
       default: break
       }
     }
@@ -10677,6 +10697,12 @@ nonisolated extension WireProblem: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._retryAfterMs {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
     } }()
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 7)
+    }
+    if !self.field.isEmpty {
+      try visitor.visitSingularStringField(value: self.field, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10687,6 +10713,8 @@ nonisolated extension WireProblem: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.code != rhs.code {return false}
     if lhs.detail != rhs.detail {return false}
     if lhs._retryAfterMs != rhs._retryAfterMs {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.field != rhs.field {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

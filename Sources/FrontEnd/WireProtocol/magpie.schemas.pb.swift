@@ -799,7 +799,9 @@ package enum WireSchema: String, Sendable {
             {"type":"object","properties":{\#
             "code":{"type":"string"},\#
             "detail":{"type":"string"},\#
-            "retryAfterMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"}\#
+            "retryAfterMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "reason":{"type":"string"},\#
+            "field":{"type":"string"}\#
             }}
             """#
         case .closing:
@@ -1002,7 +1004,9 @@ package enum WireSchema: String, Sendable {
             "status":{"type":"integer","minimum":0,"maximum":4294967295},\#
             "code":{"type":"string"},\#
             "detail":{"type":"string"},\#
-            "retryAfterMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"}\#
+            "retryAfterMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "reason":{"type":"string"},\#
+            "field":{"type":"string"}\#
             }}
             """#
         case .pushKey:

@@ -64,13 +64,13 @@ package final class Placements: Sendable {
         changeLayout(handOver) { layout in
             guard shard < layout.leaders.count else {
                 throw ServiceError(
-                    .notFound, "shard: no shard \(shard) here; 'magpie admin shards' lists them")
+                    .notFound, field: "shard",
+                    "no shard \(shard) here; 'magpie admin shards' lists them")
             }
             let voters = layout.voters(of: shard)
             guard voters.contains(node) else {
-                throw ServiceError(
-                    .invalidArgument,
-                    "node: \(node) is no voter of shard \(shard); choose one of \(voters)")
+                throw ServiceError.invalid(
+                    "node", "\(node) is no voter of shard \(shard); choose one of \(voters)")
             }
             layout.leaders[Int(shard)] = ShardLayout.Leader(node: node, isPinned: true)
         }

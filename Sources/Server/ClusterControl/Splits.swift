@@ -104,7 +104,7 @@ package final class Splits: Sendable {
         guard let slots = map.slots(of: shard) else {
             throw ServiceError(
                 shard == ShardMap.meta ? .invalidArgument : .notFound,
-                "shard: no shard \(shard) owns slots; see 'magpie admin shards --slots'")
+                field: "shard", "no shard \(shard) owns slots; see 'magpie admin shards --slots'")
         }
         guard map.nextShard <= ShardMap.dataShardsMax else {
             throw ServiceError(
@@ -134,9 +134,9 @@ package final class Splits: Sendable {
         }
         let slot = slot ?? UInt64(median(of: slots)?.rawValue ?? (first + last + 1) / 2)
         guard slot > first, slot <= last else {
-            throw ServiceError(
-                .invalidArgument,
-                "slot: shard \(shard) owns the slots \(first) to \(last), so the new shard can "
+            throw ServiceError.invalid(
+                "slot",
+                "shard \(shard) owns the slots \(first) to \(last), so the new shard can "
                     + "begin at \(first + 1) to \(last)")
         }
         let start = Slot(rawValue: UInt16(slot), of: slots.lowerBound.kind)

@@ -23,7 +23,7 @@ import Testing
         ])
     func refused(name: String, number: String) throws {
         let objection = try #require(ShownName.objection(to: name, field: "title"))
-        #expect(objection.hasPrefix("title: ") && objection.contains(number))
+        #expect(objection.field == "title" && objection.detail.contains(number))
         #expect(ShownName.objection(to: ShownName.cleaned(name), field: "title") == nil)
     }
 }

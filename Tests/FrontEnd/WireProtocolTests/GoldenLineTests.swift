@@ -147,7 +147,8 @@ struct GoldenLineTests {
             #"{"pong":{"serverTimeMs":"1"}}"#,
             #"{"done":{}}"#,
             #"{"error":{"code":"rate_limited","detail":"slow down","retryAfterMs":"900"}}"#,
-            #"{"error":{"code":"conflict","detail":"cid: used for another message"}}"#,
+            #"{"error":{"code":"conflict","detail":"cid: used for another message","#
+                + #""field":"cid"}}"#,
             #"{"closing":{"code":4001,"resume":true,"waitMs":"250"}}"#,
             #"{"closing":{"code":4502,"resume":false,"waitMs":"0"}}"#,
         ] + entryLines.map { #"{"entry":\#($0)}"# } + peopleLines

@@ -170,7 +170,7 @@ enum WireSamples {
             .pong(serverTimeMs: 1, position: .start),
             .done,
             .error(ServiceError(.rateLimited, "slow down", retryAfterMs: 900)),
-            .error(ServiceError(.conflict, "cid: used for another message")),
+            .error(ServiceError(.conflict, field: "cid", "used for another message")),
             .closing(.drain, waitMs: 250),
             .closing(.deviceRevoked, waitMs: 0),
         ]

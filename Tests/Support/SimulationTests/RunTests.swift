@@ -1,3 +1,4 @@
+import ClusterModel
 import Foundation
 import Simulation
 import Testing
@@ -25,10 +26,10 @@ import Testing
         #expect(outcome.acknowledged > 0)
     }
 
-    @Test("One seed is one course of events")
+    @Test("One seed is one course of events, however the errors are worded")
     func replay() {
         let first = SimulationRun(short(5)).run()
-        let second = SimulationRun(short(5)).run()
+        let second = ServiceError.isReworded.withValue(true) { SimulationRun(short(5)).run() }
         #expect(first.traceHash == second.traceHash && first.steps == second.steps)
         #expect(first.traceHash != SimulationRun(short(6)).run().traceHash)
     }

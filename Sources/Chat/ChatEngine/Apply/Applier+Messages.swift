@@ -3,6 +3,8 @@ import LSMTree
 
 /// Messages: send, edit, erase, and the memory that makes each happen once.
 extension Applier {
+    private static let noThread: ServiceError = .invalid("thread", "no such message")
+
     /// Most pinned messages of a conversation.
     static var pinsMax: Int { 100 }
 
@@ -43,7 +45,7 @@ extension Applier {
             }
             try EncryptionRules(self).check(content, under: nil)
             try check(content, answering: Stretches())
-            if content.isInThread { throw ServiceError.noThread }
+            if content.isInThread { throw Self.noThread }
             try ConversationRules(self).openDirect(conversation, by: author.user, peer: peer)
         }
         var (head, member) = try access(conversation, author.user)
@@ -106,7 +108,7 @@ extension Applier {
         var thread = content.thread
         if let seq = thread?.root {
             guard let root = try rows.root(of: seq, in: conversation, readable) else {
-                throw ServiceError.noThread
+                throw Self.noThread
             }
             thread?.root = root
         }
@@ -116,7 +118,7 @@ extension Applier {
         if !old.takesRepliesToAnyEntry, let quoted {
             let answered = try rows.existingEntry(conversation, quoted).entry
             guard answered.body.isMessage else {
-                throw ServiceError(.invalidArgument, "replyTo: this entry is not a message")
+                throw ServiceError.invalid("replyTo", "this entry is not a message")
             }
             message.replyToUser =
                 !old.lacksThreads && answered.from == .server ? nil : answered.from
@@ -195,7 +197,7 @@ extension Applier {
         var (head, member) = try presentOrFormer(author.user, in: conversation)
         // Those who have left must not learn what became of other people's messages.
         if member.left != nil, try rows.entry(conversation, target)?.entry.from != author.user {
-            throw ServiceError(.notFound, "target: no such message of yours")
+            throw ServiceError(.notFound, field: "target", "no such message of yours")
         }
         let (stored, message) = try targetMessage(conversation, target, head, member)
         let isModerator = head.kind == .group && member.role >= .admin
@@ -277,7 +279,7 @@ extension Applier {
         isRemoved: Bool, at seq: EntrySequence
     ) throws {
         guard (1...Reaction.bytesMax).contains(emoji.utf8.count) else {
-            throw ServiceError(.invalidArgument, "emoji: must be one emoji")
+            throw ServiceError.invalid("emoji", "must be one emoji")
         }
         let key = KeySchema.reactions(conversation, to: target)
         let ownKey = KeySchema.ownReactions(conversation, by: user, to: target)
@@ -296,11 +298,11 @@ extension Applier {
             all.reactions.count <= ReactionsRow.countMax
         else {
             throw ServiceError(
-                .conflict,
+                .conflict, field: "emoji",
                 """
-                emoji: a message has at most \(ReactionsRow.countMax) different ones, \
+                a message has at most \(ReactionsRow.countMax) different ones, \
                 \(OwnReactionsRow.countMax) of each member
-                """)
+                """, reason: "too_many_reactions")
         }
         rows.put(.conversations, key, all)
         if own.emoji.isEmpty {
@@ -316,11 +318,11 @@ extension Applier {
         _ member: MemberRow
     ) throws -> (StoredEntry, Message) {
         guard member.stretches(upTo: head.seq).contains(target) else {
-            throw ServiceError(.notFound, "target: no such message")
+            throw ServiceError(.notFound, field: "target", "no such message")
         }
         let stored = try rows.existingEntry(conversation, target)
         guard case .message(let message) = stored.entry.body else {
-            throw ServiceError(.invalidArgument, "target: not a message")
+            throw ServiceError.invalid("target", "not a message")
         }
         if message.isErased { throw ServiceError(.gone, "the message was erased") }
         return (stored, message)
@@ -330,22 +332,21 @@ extension Applier {
     /// nil: what it answers was checked before.
     func check(_ content: MessageContent, answering readable: Stretches?) throws {
         if !content.hasWords, !content.hasMedia {
-            throw ServiceError(.invalidArgument, "text: must not be empty without media")
+            throw ServiceError.invalid("text", "must not be empty without media")
         }
         if content.textBytes > limits.textBytes {
-            throw ServiceError(.tooLarge, "text: more than \(limits.textBytes) bytes")
+            throw ServiceError(.tooLarge, field: "text", "more than \(limits.textBytes) bytes")
         }
         if content.isOnlyText { return }
         if content.mentions.count > limits.mentionsPerMessage {
-            throw ServiceError(
-                .invalidArgument, "mentions: more than \(limits.mentionsPerMessage)")
+            throw ServiceError.invalid("mentions", "more than \(limits.mentionsPerMessage)")
         }
         if content.media.count > limits.mediaPerMessage {
-            throw ServiceError(.invalidArgument, "media: more than \(limits.mediaPerMessage)")
+            throw ServiceError.invalid("media", "more than \(limits.mediaPerMessage)")
         }
         for item in content.media { try checkName(item.name, "media.name") }
         if let readable, let replyTo = content.replyTo, !readable.contains(replyTo) {
-            throw ServiceError(.invalidArgument, "replyTo: no such entry")
+            throw ServiceError.invalid("replyTo", "no such entry")
         }
     }
 }
@@ -364,11 +365,6 @@ extension Applier {
             conversation: entry.conversation, seq: entry.seq, m: entry.m, atMs: entry.atMs,
             cid: digest.author.cid, isDuplicate: false)
     }
-}
-
-extension ServiceError {
-    fileprivate static let noThread: ServiceError = ServiceError(
-        .invalidArgument, "thread: no such message")
 }
 
 extension MessageContent {

@@ -186,7 +186,7 @@ final class Applier {
     func checkName(_ name: String, _ field: String) throws {
         let bytesMax = old.hasShortNames ? 256 : limits.nameBytes
         if name.utf8.count > bytesMax {
-            throw ServiceError(.invalidArgument, "\(field): more than \(bytesMax) bytes")
+            throw ServiceError.invalid(field, "more than \(bytesMax) bytes")
         }
     }
 

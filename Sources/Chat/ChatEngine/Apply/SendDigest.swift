@@ -50,7 +50,7 @@ extension RowView {
         else { return nil }
         let (hash, unknown) = (digest.keptHash(isShort: row.isShort), DedupRow.forgotten)
         guard row.contentHash == hash || row.contentHash == unknown || hash == unknown else {
-            throw ServiceError(.conflict, "cid: was used for other content")
+            throw ServiceError(.conflict, field: "cid", "was used for other content")
         }
         return Sent(
             conversation: digest.conversation, seq: row.seq, m: row.m, atMs: row.atMs,

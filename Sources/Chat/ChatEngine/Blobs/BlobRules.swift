@@ -11,7 +11,7 @@ struct BlobRules: Rules {
         let existing: BlobRecord? = try rows.row(.media, key)
         if existing == record { return }
         guard existing == nil, try rows.fate(record.blob) == nil else {
-            throw ServiceError(.conflict, "blob: the id is taken")
+            throw ServiceError(.conflict, field: "blob", "the id is taken")
         }
         rows.put(.media, key, record)
         applier.events.append(.blob(record, isDeleted: false))
@@ -29,7 +29,7 @@ struct BlobRules: Rules {
     func setFate(_ blob: BlobID, _ fate: BlobFate) throws {
         guard let record: BlobRecord = try rows.row(.media, KeySchema.blob(blob)),
             try fate.step == (rows.fate(blob)?.step ?? 0) + 1
-        else { throw ServiceError(.conflict, "blob: its fate has changed meanwhile") }
+        else { throw ServiceError(.conflict, field: "blob", "its fate has changed meanwhile") }
         let usageKey = ShardTable.usage.key(record.uploader.bytes, in: shard)
         let before = try rows.row(.meta, usageKey, UInt64.self) ?? 0
         var usage = fate.step == 1 ? before &+ record.size : before

@@ -33,7 +33,7 @@ struct ConversationRules: Rules {
         _ conversation: ConversationID, by user: UserID, peer: UserID
     ) throws -> HeadRow {
         guard user != peer || !old.refusesNotesToSelf else {
-            throw ServiceError(.invalidArgument, "user: a direct conversation needs another user")
+            throw ServiceError.invalid("user", "a direct conversation needs another user")
         }
         var head = HeadRow(kind: .direct, createdBy: user, lastAtMs: stampMs, title: "")
         head.eras = EntryEras(falls: applier.clockFalls)
@@ -141,10 +141,10 @@ struct ConversationRules: Rules {
         switch rule {
         case .open(true) where head.keyEpoch != nil, .openHistory(true) where head.keyEpoch != nil,
             .openPast where head.keyEpoch != nil:
-            throw ServiceError.openAndEncrypted
+            throw EncryptionRules.openAndEncrypted
         case .openHistory(false) where head.isOpen:
             throw ServiceError(
-                .conflict, "openHistory: everyone reads an open group; close it first")
+                .conflict, field: "openHistory", "everyone reads an open group; close it first")
         case .openHistory(let isOn): head.openSince = isOn ? head.openSince ?? head.seq + 1 : nil
         case .open(let isOn):
             // What was open to newcomers so far was not meant for the whole server.
@@ -182,14 +182,13 @@ struct ConversationRules: Rules {
 
     func checkUsersOfCall(_ users: [UserID]) throws {
         if users.count > limits.membersPerCall {
-            throw ServiceError(
-                .invalidArgument, "members: more than \(limits.membersPerCall) in a call")
+            throw ServiceError.invalid("members", "more than \(limits.membersPerCall) in a call")
         }
     }
 
     func checkMembers(_ count: UInt64, adding: Int) throws {
         if count + UInt64(adding) > UInt64(clamping: limits.members) {
-            throw ServiceError(.tooLarge, "members: more than \(limits.members)")
+            throw ServiceError(.tooLarge, field: "members", "more than \(limits.members)")
         }
     }
 

@@ -17,7 +17,7 @@ struct MemberRules: Rules {
         try ConversationRules(applier).checkUsersOfCall(users)
         guard let role else {
             guard users.count == 1, let user = users.first else {
-                throw ServiceError(.invalidArgument, "members: remove one at a time")
+                throw ServiceError.invalid("members", "remove one at a time")
             }
             return try remove(user, from: conversation, by: actor, member.role, head)
         }
@@ -98,7 +98,8 @@ struct MemberRules: Rules {
         try ConversationRules(applier).checkMembers(head.memberCount, adding: joining.count)
         if role == .owner { head.ownerCount += UInt64(joining.count) }
         guard head.ownerCount > 0 else {
-            throw ServiceError(.conflict, "role: the last owner must name another owner first")
+            throw ServiceError(
+                .conflict, field: "role", "the last owner must name another owner first")
         }
         let (floor, joinedM) = (head.seq + 1, head.m)
         let earlier = try joining.map { try self.earlier(of: $0, in: conversation, head) }

@@ -17,7 +17,7 @@ struct OwnSettingsRules: Rules {
             ? applier.presentOrFormer(user, in: conversation) : applier.access(conversation, user)
         if head.keyEpoch != nil, change.draft?.isEmpty == false { throw ServiceError.onlyEncrypted }
         guard change.draft?.utf8.count ?? 0 <= limits.textBytes else {
-            throw ServiceError(.tooLarge, "draft: more than \(limits.textBytes) bytes")
+            throw ServiceError(.tooLarge, field: "draft", "more than \(limits.textBytes) bytes")
         }
         try applier.checkName(change.section ?? "", "section")
         // A device whose clock is ahead must not win for ever.
@@ -26,8 +26,8 @@ struct OwnSettingsRules: Rules {
         let after = before.merging(change)
         guard after.saved.count <= OwnSettings.savedMax else {
             throw ServiceError(
-                .conflict,
-                "save: at most \(OwnSettings.savedMax) messages of a conversation; remove some")
+                .conflict, field: "save",
+                "at most \(OwnSettings.savedMax) messages of a conversation; remove some")
         }
         for seq in Set(after.saved).subtracting(before.saved).sorted() {
             _ = try applier.targetMessage(conversation, seq, head, member)

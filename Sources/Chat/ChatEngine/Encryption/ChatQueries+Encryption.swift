@@ -44,7 +44,7 @@ extension ChatQueries {
         try view.check(record, signedBy: signer, head)
         if let user = try outdatedMember(of: record) {
             throw ServiceError(
-                .staleKeyEpoch, "record: does not list the present identity of \(user)")
+                .staleKeyEpoch, field: "record", "does not list the present identity of \(user)")
         }
         return true
     }

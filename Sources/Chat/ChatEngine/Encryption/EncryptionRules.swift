@@ -6,6 +6,11 @@ import LSMTree
 /// The server cannot tell whether a key or a message is any good. These rules only keep honest
 /// clients in step: all write under one key epoch, and that lists exactly the members.
 struct EncryptionRules: Rules {
+    static let openAndEncrypted = ServiceError(
+        .conflict, "an encrypted group is not open, and shows newcomers no history")
+    private static let tooManyToEncrypt = ServiceError(
+        .conflict, "an encrypted group has at most \(KeyEpochRecord.membersMax) members")
+
     let applier: Applier
 
     func addMember(_ user: UserID, _ role: Role, to group: ConversationID, by actor: UserID) throws
@@ -53,7 +58,7 @@ struct EncryptionRules: Rules {
             throw ServiceError(.conflict, "this conversation is not encrypted")
         }
         guard try rows.member(conversation, shared.user) != nil else {
-            throw ServiceError(.conflict, "user: keys are shared only with members")
+            throw ServiceError(.conflict, field: "user", "keys are shared only with members")
         }
         let changed = try shared.keys.compactMap { one -> ([UInt8], WrappedKeysRow)? in
             let key = KeySchema.wrappedKeys(conversation, shared.user, one.keyEpoch)
@@ -62,7 +67,7 @@ struct EncryptionRules: Rules {
                 try rows.get(.conversations, giverKey) != nil
             else {
                 throw ServiceError(
-                    .conflict, "keys: key epoch \(one.keyEpoch) does not list both of you")
+                    .conflict, field: "keys", "key epoch \(one.keyEpoch) does not list both of you")
             }
             var row = before
             row.take(one.key, from: giver)
@@ -84,7 +89,7 @@ struct EncryptionRules: Rules {
             return
         }
         guard let message = EncryptedMessage(encrypted) else {
-            throw ServiceError(.invalidArgument, "encrypted: has a wrong length or version")
+            throw ServiceError.invalid("encrypted", "has a wrong length or version")
         }
         _ = try message.number(ifUnder: newest)
     }
@@ -115,7 +120,7 @@ extension HeadRow {
                 .conflict, "this group is encrypted, and this person has not set up encryption")
         }
         guard memberCount + UInt64(count) <= KeyEpochRecord.membersMax else {
-            throw ServiceError.tooManyToEncrypt
+            throw EncryptionRules.tooManyToEncrypt
         }
     }
 }
@@ -132,25 +137,23 @@ extension RowView {
             guard signer.role >= .admin else {
                 throw ServiceError(.conflict, "only an admin of a group turns encryption on")
             }
-            guard !head.isOpen, head.openSince == nil else { throw ServiceError.openAndEncrypted }
+            guard !head.isOpen, head.openSince == nil else {
+                throw EncryptionRules.openAndEncrypted
+            }
             guard head.memberCount <= KeyEpochRecord.membersMax else {
-                throw ServiceError.tooManyToEncrypt
+                throw EncryptionRules.tooManyToEncrypt
             }
         }
         guard try programs(in: conversation).isEmpty else { throw ServiceError.programAndEncrypted }
         let newest = head.keyEpoch ?? .beforeFirst
         guard record.number - 1 == newest.number, record.previousHash == newest.hash else {
-            throw ServiceError(.staleKeyEpoch, "record: does not follow the newest key epoch")
+            throw ServiceError(
+                .staleKeyEpoch, field: "record", "does not follow the newest key epoch")
         }
         guard head.memberCount == record.members.count,
             try record.members.allSatisfy({ try member(conversation, $0.user) != nil })
-        else { throw ServiceError(.staleKeyEpoch, "record: does not list exactly the members") }
+        else {
+            throw ServiceError(.staleKeyEpoch, field: "record", "does not list exactly the members")
+        }
     }
-}
-
-extension ServiceError {
-    static let openAndEncrypted = ServiceError(
-        .conflict, "an encrypted group is not open, and shows newcomers no history")
-    fileprivate static let tooManyToEncrypt = ServiceError(
-        .conflict, "an encrypted group has at most \(KeyEpochRecord.membersMax) members")
 }

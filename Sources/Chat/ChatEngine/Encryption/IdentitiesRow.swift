@@ -43,7 +43,7 @@ extension RowView {
         if kept.contains(identity) { return false }
         let next = UInt64(kept.first?.version ?? 0) + 1
         guard identity.version == next else {
-            throw ServiceError(.conflict, "version: the next one is \(next)")
+            throw ServiceError(.conflict, field: "version", "the next one is \(next)")
         }
         return true
     }

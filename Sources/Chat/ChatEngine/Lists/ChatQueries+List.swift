@@ -11,7 +11,7 @@ extension ChatQueries {
     ) throws -> ListView<ConversationView> {
         let last = cursor.map { ListPlace(cursor: $0) }
         if case .some(nil) = last {
-            throw ServiceError(.invalidArgument, "cursor: is not one of ours")
+            throw ServiceError.invalid("cursor", "is not one of ours")
         }
         let count = clamp(limit)
         let found = try gather(

@@ -15,7 +15,7 @@ extension ChatQueries {
     ) throws -> PageView? {
         guard let (head, member) = try place(of: asker, in: conversation) else { return nil }
         if case .around = anchor {
-            throw ServiceError(.invalidArgument, "around: use before or after")
+            throw ServiceError.invalid("around", "use before or after")
         }
         let sight = try view.sight(of: member, in: conversation, head)
         let marks = try view.marks(conversation, asker, member)

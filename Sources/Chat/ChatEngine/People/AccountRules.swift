@@ -13,7 +13,7 @@ struct AccountRules: Rules {
         let isRepeat = try rows.get(.accounts, KeySchema.profile(new.user)) != nil
         // Accounts without a password all have the same empty credential.
         if isRepeat, try rows.account(new.user).kind != wanted.kind {
-            throw ServiceError(.conflict, "username: is taken")
+            throw ServiceError(.conflict, field: "username", "is taken")
         }
         try UserRules(applier).createAccount(new)
         if isRepeat { return }

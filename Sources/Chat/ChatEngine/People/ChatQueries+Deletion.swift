@@ -28,7 +28,7 @@ extension ChatQueries {
         var resumed: ConversationID?
         if let parts = cursor?.split(separator: "_") {
             guard parts.count == 2, let id = ConversationID(parts[0]), let seq = UInt64(parts[1])
-            else { throw ServiceError(.invalidArgument, "cursor: is not one of ours") }
+            else { throw ServiceError.invalid("cursor", "is not one of ours") }
             guard try visit(id, after: seq) else { return preview }
             resumed = id
         }

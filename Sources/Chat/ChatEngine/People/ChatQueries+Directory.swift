@@ -88,7 +88,7 @@ extension ChatQueries {
     ) throws -> ListView<Item> {
         var last = try listing.cursor.map { cursor in
             guard let place = Base64URL.decode(cursor), place.starts(with: prefix) else {
-                throw ServiceError(.invalidArgument, "cursor: is not one of ours")
+                throw ServiceError.invalid("cursor", "is not one of ours")
             }
             return place
         }

@@ -77,7 +77,7 @@ private struct InvitationPlace {
     init(cursor: String) throws {
         let parts = cursor.split(separator: "_")
         guard parts.count == 2, let maker = UserID(parts[0]), let id = InvitationID(parts[1])
-        else { throw ServiceError(.invalidArgument, "cursor: is not one of ours") }
+        else { throw ServiceError.invalid("cursor", "is not one of ours") }
         self.init(maker, id)
     }
 

@@ -117,7 +117,7 @@ extension Listing {
     fileprivate func place<Kind>() throws -> Identifier<Kind>? {
         try cursor.map { cursor in
             guard let id = Identifier<Kind>(cursor) else {
-                throw ServiceError(.invalidArgument, "cursor: is not one of ours")
+                throw ServiceError.invalid("cursor", "is not one of ours")
             }
             return id
         }

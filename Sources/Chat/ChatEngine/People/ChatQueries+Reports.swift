@@ -31,7 +31,7 @@ extension ChatQueries {
     package func copy(for report: Report) throws -> Report.Copy? {
         guard report.conversation != nil else { return nil }
         guard case .message(let message) = try message(of: report)?.body else {
-            throw ServiceError(.notFound, "seq: no such message of this user")
+            throw ServiceError(.notFound, field: "seq", "no such message of this user")
         }
         let content = message.content
         guard !content.isEncrypted, !message.isErased else { return report.copy }

@@ -8,7 +8,7 @@ struct RelationRules: Rules {
     func relate(
         _ pair: ConversationID, by user: UserID, peer: UserID, _ change: RelationChange
     ) throws {
-        guard user != peer else { throw ServiceError(.invalidArgument, "user: is yourself") }
+        guard user != peer else { throw ServiceError.invalid("user", "is yourself") }
         let none = RelationRow(own: .init(user: user), other: .init(user: peer))
         let before = try rows.relation(pair, of: user) ?? none
         var after = before

@@ -36,7 +36,7 @@ struct ServerRules: Rules {
     /// Each new invitation clears away some expired ones, so they cannot pile up.
     func invite(_ invitation: Invitation) throws {
         guard invitation.terms.uses <= Self.usesMax else {
-            throw ServiceError(.invalidArgument, "uses: at most \(Self.usesMax), or 0 for no limit")
+            throw ServiceError.invalid("uses", "at most \(Self.usesMax), or 0 for no limit")
         }
         guard try rows.invitation(invitation.id) == nil else { return }
         if let maker = invitation.maker { try makeRoom(for: maker, key: invitation.key) }

@@ -58,7 +58,7 @@ struct ProgramRules: Rules {
         let deviceKey = KeySchema.device(new.user, new.device)
         guard try rows.get(.accounts, KeySchema.profile(new.user)) == nil else {
             if try rows.get(.accounts, deviceKey) != nil { return false }
-            throw ServiceError(.conflict, "username: is taken")
+            throw ServiceError(.conflict, field: "username", "is taken")
         }
         try applier.checkName(new.displayName, "displayName")
         var account = Account()

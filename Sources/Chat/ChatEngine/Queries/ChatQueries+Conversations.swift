@@ -180,7 +180,7 @@ extension ChatQueries {
         var first: UserID?
         if let cursor {
             first = UserID(cursor)
-            if first == nil { throw ServiceError(.invalidArgument, "cursor: is not one of ours") }
+            if first == nil { throw ServiceError.invalid("cursor", "is not one of ours") }
         }
         let count = clamp(limit)
         var items: [Item] = []

@@ -15,7 +15,7 @@ extension ChatQueries {
         else { return nil }
         let first = cursor.flatMap { UserID($0) }
         guard cursor == nil || first != nil else {
-            throw ServiceError(.invalidArgument, "cursor: is not one of ours")
+            throw ServiceError.invalid("cursor", "is not one of ours")
         }
         var list = ListView<ReactorView>(items: [], cursor: nil)
         try view.scan(

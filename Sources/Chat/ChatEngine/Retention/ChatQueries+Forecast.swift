@@ -18,7 +18,7 @@ extension Place {
         let parts = cursor.split(separator: "_").map(String.init)
         guard parts.count == 3, let conversation = ConversationID(parts[0]),
             let seq = EntrySequence(parts[1]), let isCounted = Bool(parts[2])
-        else { throw ServiceError(.invalidArgument, "cursor: is not one of ours") }
+        else { throw ServiceError.invalid("cursor", "is not one of ours") }
         self.init(conversation: conversation, seq: seq, isCounted: isCounted)
     }
 }

@@ -79,7 +79,7 @@ package struct Names: Sendable {
     }
 
     /// Why a text is no password, or nil when it is one.
-    package static func objection(toPassword password: String) -> String? {
-        (8...256).contains(password.utf8.count) ? nil : "password: 8 to 256 bytes"
+    package static func objection(toPassword password: String) -> ServiceError? {
+        (8...256).contains(password.utf8.count) ? nil : .invalid("password", "8 to 256 bytes")
     }
 }

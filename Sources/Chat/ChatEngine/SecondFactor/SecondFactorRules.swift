@@ -74,7 +74,8 @@ struct SecondFactorRules: Rules {
     private func requireNoPause(after wrong: WrongCodes, orHave remedy: String) throws {
         guard let pauseMs = wrong.pauseMs(at: stampMs) else { return }
         throw ServiceError(
-            .rateLimited, "code: too many were wrong; wait, or have \(remedy)",
+            .rateLimited, field: "code", "too many were wrong; wait, or have \(remedy)",
+            reason: "too_many_codes",
             retryAfterMs: pauseMs)
     }
 }

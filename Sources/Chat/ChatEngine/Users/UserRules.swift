@@ -15,7 +15,7 @@ struct UserRules: Rules {
             // The credential has a salt made for the request, so equal bytes are the same request.
             let credential = try rows.get(.accounts, KeySchema.credential(account.user))
             guard profile.name == account.name, credential == account.credential else {
-                throw ServiceError(.conflict, "username: is taken")
+                throw ServiceError(.conflict, field: "username", "is taken")
             }
             return
         }
@@ -112,7 +112,7 @@ struct UserRules: Rules {
         }
         if let avatar = change.avatar {
             guard avatar.utf8.count <= Self.avatarBytesMax else {
-                throw ServiceError(.invalidArgument, "avatar: not a blob id")
+                throw ServiceError.invalid("avatar", "not a blob id")
             }
             after.avatar = avatar
         }

@@ -2,24 +2,29 @@
 extension ServiceError {
     /// For a command that came too late for its blobs; the node looks them up again.
     package static let lookUpExpired = ServiceError(
-        .unavailable, "the files had to be looked up again: repeat the request", retryAfterMs: 1_000
+        .unavailable, "the files had to be looked up again: repeat the request",
+        reason: "look_up_expired", retryAfterMs: 1_000
     )
     /// For what users add while the disk has no room for it.
     package static let diskIsFull = ServiceError(
         .readOnly, "the server's disk is full; try again later", retryAfterMs: 60_000)
     /// For a reaction that its asker has put on the message before.
     package static let sameReaction = ServiceError(
-        .conflict, "emoji: your reaction is already there")
+        .conflict, field: "emoji", "your reaction is already there", reason: "already_reacted")
     /// For the removal of a reaction that its asker does not have on the message.
-    package static let noReaction = ServiceError(.conflict, "emoji: your reaction is not there")
+    package static let noReaction = ServiceError(
+        .conflict, field: "emoji", "your reaction is not there", reason: "no_reaction")
     /// For a block and for a setting alike.
     package static let unwelcome = ServiceError(
-        .permissionDenied, "this person does not accept messages or requests from you")
+        .permissionDenied, "this person does not accept messages or requests from you",
+        reason: "unwelcome")
     /// For whatever a disabled or deleted account asks.
     package static let accountClosed = ServiceError(
-        .permissionDenied, "this account is closed: ask the operator of this server")
+        .permissionDenied, "this account is closed: ask the operator of this server",
+        reason: "account_closed")
     /// For whatever a device asks that is no longer signed in.
-    package static let signedOut = ServiceError(.unauthenticated, "this device was signed out")
+    package static let signedOut = ServiceError(
+        .unauthenticated, "this device was signed out", reason: "signed_out")
     /// For a plain message, draft or import in an encrypted conversation.
     package static let onlyEncrypted = ServiceError(
         .permissionDenied, "this conversation is encrypted and takes no plain text")
@@ -36,7 +41,8 @@ extension ServiceError {
     package static let noWebhook = ServiceError(.notFound, "no such webhook")
     /// For a code that is unknown, expired, used up or revoked.
     package static let invitationOver = ServiceError(
-        .notFound, "this invitation is not valid any more: ask for another")
+        .notFound, "this invitation is not valid any more: ask for another",
+        reason: "invitation_over")
 
     /// What a client hears of this error behind its call's first change. A refusal would say that
     /// nothing has changed, so it becomes an unknown outcome, which clients repeat. A call must

@@ -29,17 +29,20 @@ package struct SecondFactorView: Equatable, Sendable {
 extension ServiceError {
     /// For a right password without a code.
     package static let codeIsMissing: ServiceError = ServiceError(
-        .permissionDenied,
-        "code: this account also needs the code from its authenticator app, or a spare code")
+        .permissionDenied, field: "code",
+        "this account also needs the code from its authenticator app, or a spare code",
+        reason: "code_missing")
     /// For a right password, if a repair could not tell whether the account had a second factor.
     package static let secondFactorIsLost: ServiceError = ServiceError(
         .permissionDenied,
         "lost factor: the server may have lost this account's second factor; ask an operator to "
-            + "remove it")
+            + "remove it", reason: "second_factor_lost")
     /// The one answer to a wrong, used or late code.
     package static let wrongCode: ServiceError = ServiceError(
-        .permissionDenied, "code: is wrong, used or too late; take the next one from the app")
+        .permissionDenied, field: "code",
+        "is wrong, used or too late; take the next one from the app", reason: "wrong_code")
     /// For the token of an account that lacks a required second factor.
     package static let secondFactorIsRequired: ServiceError = ServiceError(
-        .permissionDenied, "second factor: this server requires one; set it up in the web client")
+        .permissionDenied, "second factor: this server requires one; set it up in the web client",
+        reason: "second_factor_required")
 }

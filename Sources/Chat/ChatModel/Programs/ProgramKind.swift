@@ -87,8 +87,7 @@ extension BotSettings {
         guard (1...32).contains(name.count),
             name.allSatisfy({ $0.isLetter || $0.isNumber || $0 == "_" || $0 == "-" })
         else {
-            throw ServiceError(
-                .invalidArgument, "\(field): a slash and 1 to 32 letters, digits, _ or -")
+            throw ServiceError.invalid(field, "a slash and 1 to 32 letters, digits, _ or -")
         }
         return "/" + name
     }

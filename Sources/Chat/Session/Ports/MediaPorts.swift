@@ -92,7 +92,8 @@ extension ServiceError {
 
     /// For bytes that do not go on where a resumable upload ends.
     package static func otherOffset(_ offset: UInt64) -> ServiceError {
-        ServiceError(.conflict, "Upload-Offset: the upload has \(offset) bytes; go on from there")
+        ServiceError(
+            .conflict, field: "Upload-Offset", "the upload has \(offset) bytes; go on from there")
     }
 }
 

@@ -37,7 +37,7 @@ package struct FileTransfers: Sendable {
         let body = HTTPCall.Upload(type: type, size: size) { range in
             let bytes = try Self.explained { try file.read(range.count, at: range.lowerBound) }
             guard bytes.count == range.count else {
-                throw ServiceError(.invalidArgument, "path: \(path) shrank during its upload")
+                throw ServiceError.invalid("path", "\(path) shrank during its upload")
             }
             return bytes
         }
@@ -47,7 +47,7 @@ package struct FileTransfers: Sendable {
     /// Uploads the bytes as they are.
     package func upload(_ body: HTTPCall.Upload, name: String) async throws -> ChatFile {
         guard body.type.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else {
-            throw ServiceError(.invalidArgument, "type: is no media type, such as image/png")
+            throw ServiceError.invalid("type", "is no media type, such as image/png")
         }
         let upload = MediaCalls.uploadFile()
         var call = HTTPCall(upload, token: token.value, .binary)
@@ -123,7 +123,7 @@ package struct FileTransfers: Sendable {
     /// Reads the message again for a signed link, which every node accepts.
     private func link(to blob: BlobID, of message: ChatMessage) async throws -> String {
         guard let room = ConversationID(message.conversation) else {
-            throw ServiceError(.invalidArgument, "conversation: is not a UUID")
+            throw ServiceError.invalid("conversation", "is not a UUID")
         }
         let call = HTTPCall(
             PageCalls.listEntries(room, (.around(message.seq), 3), true), token: token.value,
@@ -132,7 +132,9 @@ package struct FileTransfers: Sendable {
         guard
             let link = try PageCalls.link(
                 to: blob, at: message.seq, inPage: page, .binary)
-        else { throw ServiceError(.notFound, "file: the message does not show it any more") }
+        else {
+            throw ServiceError(.notFound, field: "file", "the message does not show it any more")
+        }
         return link
     }
 
@@ -149,7 +151,7 @@ package struct FileTransfers: Sendable {
         do {
             return try work()
         } catch let error as DiskError {
-            throw ServiceError(.invalidArgument, "path: \(error)")
+            throw ServiceError.invalid("path", "\(error)")
         }
     }
 }

@@ -107,7 +107,7 @@ enum OutboxRecordFormat {
             throw error.error
         }
         guard case .message(let request) = body else {
-            throw ServiceError(.invalidArgument, "frame: is no change")
+            throw ServiceError.invalid("frame", "is no change")
         }
         return request
     }

@@ -50,9 +50,9 @@ struct OutboxWorker {
                 guard record.user == user else { continue }
                 guard record.draft == nil || courier != nil else {
                     let detail =
-                        "outbox: the record \(key) is from a client with encryption; "
+                        "the record \(key) is from a client with encryption; "
                         + "it stays until one signs in"
-                    let error = ChatError(ServiceError(.invalidArgument, detail))
+                    let error = ChatError(ServiceError(.invalidArgument, field: "outbox", detail))
                     deliveries.yield(ChatDelivery(key: key, record.request, .failure(error)))
                     continue
                 }
@@ -60,9 +60,9 @@ struct OutboxWorker {
                 held.append(key)
             } catch {
                 let detail =
-                    "outbox: the record \(key) is damaged or from a later release (\(error)); "
+                    "the record \(key) is damaged or from a later release (\(error)); "
                     + "it stays until you remove it"
-                let error = ChatError(ServiceError(.internal, detail))
+                let error = ChatError(ServiceError(.internal, field: "outbox", detail))
                 deliveries.yield(ChatDelivery(key: key, nil, .failure(error)))
             }
         }
@@ -97,7 +97,8 @@ struct OutboxWorker {
         if end != nil { throw ServiceError.clientClosed }
         if case .awaitingStore = caller, pending.count >= Self.pendingMax {
             throw ServiceError(
-                .rateLimited, "outbox: holds \(pending.count) changes; wait for their deliveries")
+                .rateLimited, field: "outbox",
+                "holds \(pending.count) changes; wait for their deliveries")
         }
         lastNumber &+= 1
         let key = OutboxRecordFormat.key(number: lastNumber, cid: request.cid)
@@ -109,7 +110,8 @@ struct OutboxWorker {
                 try await store.save(bytes, key: key)
             } catch {
                 try? await store.remove(key: key)
-                throw ServiceError(.readOnly, "outbox: the change was not saved or sent: \(error)")
+                throw ServiceError(
+                    .readOnly, field: "outbox", "the change was not saved or sent: \(error)")
             }
         }
         pending[key] = Pending(record: record)

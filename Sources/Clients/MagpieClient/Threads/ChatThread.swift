@@ -116,7 +116,7 @@ public struct ChatThread: Sendable {
 extension ChatClient {
     /// The thread of a message, which is its root or one of its replies. This makes no call.
     public func thread(_ seq: UInt64, in conversation: String) throws(ChatError) -> ChatThread {
-        guard seq > 0 else { throw ChatError(ServiceError(.invalidArgument, "seq: is 0")) }
+        guard seq > 0 else { throw ChatError(ServiceError.invalid("seq", "is 0")) }
         return ChatThread(seq, in: try id(conversation, "conversation"), of: self)
     }
 

@@ -108,9 +108,8 @@ struct Memories: Sendable {
                     else { throw DecodeError.invalid(offset: end, what: "checksum") }
                 }
             } catch {
-                throw ServiceError(
-                    .invalidArgument,
-                    "encryption: the record \(key) is damaged or from a later release (\(error))")
+                throw ServiceError.invalid(
+                    "encryption", "the record \(key) is damaged or from a later release (\(error))")
             }
         }
         return all

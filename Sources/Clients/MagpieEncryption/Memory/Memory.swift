@@ -97,7 +97,8 @@ final class Memory: Sendable {
                     try await store.save(record, key: Memories.key(of: part, user: user))
                 } catch {
                     state.withLock { _ = $0.unsaved.insert(part) }
-                    throw ServiceError(.readOnly, "encryption: the store cannot save: \(error)")
+                    throw ServiceError(
+                        .readOnly, field: "encryption", "the store cannot save: \(error)")
                 }
             }
         }

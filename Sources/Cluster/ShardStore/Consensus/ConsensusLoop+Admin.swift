@@ -58,7 +58,7 @@ extension ConsensusLoop {
     /// Hands a shard's leadership to a node, for an operator.
     func handOver(_ shard: GroupID, to node: NodeNumber) -> Result<Void, ServiceError> {
         guard let replica = replicator.replica(of: shard) else {
-            return .failure(ServiceError(.notFound, "shard: no shard \(shard) here"))
+            return .failure(ServiceError(.notFound, field: "shard", "no shard \(shard) here"))
         }
         guard replica.role == .leader else {
             let leader = replica.leader.map { "node \(ReplicaName.node(of: $0))" } ?? "nobody"
@@ -71,7 +71,7 @@ extension ConsensusLoop {
             })
         else {
             return .failure(
-                ServiceError(.invalidArgument, "node: \(node) is no voter of shard \(shard)"))
+                ServiceError.invalid("node", "\(node) is no voter of shard \(shard)"))
         }
         guard transfer(shard, to: target) else {
             return .failure(ServiceError(.conflict, "shard \(shard) cannot be handed over now"))

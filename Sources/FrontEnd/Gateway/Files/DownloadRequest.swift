@@ -42,19 +42,19 @@ struct DownloadRequest: Sendable {
     private static func place(_ query: Form) throws -> MediaPlace? {
         if let text = query["u"] {
             guard let user = UserID(text) else {
-                throw ServiceError(.invalidArgument, "u: is no user")
+                throw ServiceError.invalid("u", "is no user")
             }
             return .profile(user)
         }
         if let text = query["g"] {
             guard let group = ConversationID(text) else {
-                throw ServiceError(.invalidArgument, "g: is no conversation")
+                throw ServiceError.invalid("g", "is no conversation")
             }
             return .group(group)
         }
         guard let text = query["c"], let seq = try query.number("n") else { return nil }
         guard let conversation = ConversationID(text) else {
-            throw ServiceError(.invalidArgument, "c: is no conversation")
+            throw ServiceError.invalid("c", "is no conversation")
         }
         return .message(conversation, seq)
     }

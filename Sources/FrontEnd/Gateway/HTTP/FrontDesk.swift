@@ -111,9 +111,8 @@ struct FrontDesk: HTTPResponder {
         guard let call = CallEnvelope(path: request.uri.path, body: bytes).call,
             let method = HTTPRequest.Method(call.method)
         else {
-            throw ServiceError(
-                .invalidArgument,
-                "body: must begin with a method and the rest of a URL, as in GET ?query=ada")
+            throw ServiceError.invalid(
+                "body", "must begin with a method and the rest of a URL, as in GET ?query=ada")
         }
         var head = request.head
         head.method = method

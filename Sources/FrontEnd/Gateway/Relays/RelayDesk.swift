@@ -18,7 +18,8 @@ final class RelayDesk: Sendable {
 
     static let unknownToken = ServiceError(
         .permissionDenied,
-        "the relay's token is wrong or revoked: put it into the server's relayTokenFile and reload")
+        "the relay's token is wrong or revoked: put it into the server's relayTokenFile and reload",
+        reason: "unknown_relay_token")
     private static let linksMax = 200
 
     private let node: any SocketPort

@@ -152,7 +152,7 @@ final class Exchange: RoutedRequest {
 
     private func requiredToken() throws(ServiceError) -> String {
         guard let token else {
-            throw ServiceError(.unauthenticated, "Authorization: Bearer TOKEN is missing")
+            throw ServiceError(.unauthenticated, field: "Authorization", "Bearer TOKEN is missing")
         }
         return token
     }

@@ -31,8 +31,8 @@ enum MediaRoutes {
         let identity = try await exchange.identity()
         guard !MediaDisposition.isEnvelope(exchange.request.headers[.contentType] ?? "") else {
             throw ServiceError(
-                .unsupportedMediaType,
-                "Content-Type: multipart is not taken; send the file itself as the body, "
+                .unsupportedMediaType, field: "Content-Type",
+                "multipart is not taken; send the file itself as the body, "
                     + "as curl --data-binary @FILE does")
         }
         return try await upload(exchange, by: identity)
@@ -85,7 +85,7 @@ enum MediaRoutes {
     static func contentHash(_ fields: HTTPHeaders) throws(ServiceError) -> [UInt8]? {
         guard let text = fields.joined("x-content-sha256") else { return nil }
         guard let hash = Hex.decode(text), hash.count == 32 else {
-            throw ServiceError(.invalidArgument, "X-Content-SHA256: is not 64 hexadecimal digits")
+            throw ServiceError.invalid("X-Content-SHA256", "is not 64 hexadecimal digits")
         }
         return hash
     }

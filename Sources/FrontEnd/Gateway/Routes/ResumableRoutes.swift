@@ -88,7 +88,8 @@ enum ResumableRoutes {
     private static func resume(_ exchange: Exchange) async throws -> Response {
         let (port, request) = (try await open(exchange), exchange.request)
         guard MediaDisposition.essence(request.headers[.contentType] ?? "") == Tus.pieceType else {
-            throw ServiceError(.unsupportedMediaType, "Content-Type: must be \(Tus.pieceType)")
+            throw ServiceError(
+                .unsupportedMediaType, field: "Content-Type", "must be \(Tus.pieceType)")
         }
         guard try Tus.number(Tus.offset, in: request.headers) == port.state.offset else {
             throw ServiceError.otherOffset(port.state.offset)

@@ -85,7 +85,8 @@ extension UpwardFrame.Body {
 extension ServiceError {
     static let notOfSockets = ServiceError(.invalidArgument, "a socket cannot ask for this")
     static let socketEnded = ServiceError(
-        .unavailable, "this socket has ended: connect again", retryAfterMs: 1_000)
+        .unavailable, "this socket has ended: connect again", reason: "socket_ended",
+        retryAfterMs: 1_000)
     static let linkIsFull = ServiceError(
         .unavailable, "the relay's link to its server is full; try again", retryAfterMs: 1_000)
 }

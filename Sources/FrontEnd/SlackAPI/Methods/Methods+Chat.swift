@@ -56,13 +56,9 @@ extension Methods {
         var words = Self.words(forbidden: "restricted_action")
         words[.invalidArgument] = "message_not_found"
         words[.conflict] = isRemoved ? "no_reaction" : "already_reacted"
-        do {
-            _ = try await SlackError.naming(words) {
-                try await submit(
-                    .annotate(stamp.seq, .reaction(emoji, isRemoved: isRemoved)), in: channel)
-            }
-        } catch let error as SlackError where error.detail.contains("at most") {
-            throw SlackError("too_many_reactions", error.detail)
+        _ = try await SlackError.naming(words) {
+            try await submit(
+                .annotate(stamp.seq, .reaction(emoji, isRemoved: isRemoved)), in: channel)
         }
         return [:]
     }
@@ -175,7 +171,7 @@ extension Methods {
         switch try await answer({ changes.submit(.message(request), by: bot, answer: $0) }) {
         case .sent(let sent): return sent
         case .refused(let error): throw error
-        case .done, .conversation: throw ServiceError.otherAnswer
+        case .done, .conversation: throw Methods.otherAnswer
         }
     }
 

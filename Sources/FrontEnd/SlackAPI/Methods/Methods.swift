@@ -5,6 +5,9 @@ import WireProtocol
 
 /// The methods of Slack's Web API, for one call of one bot.
 struct Methods: Sendable {
+    static let otherAnswer: ServiceError = ServiceError(
+        .internal, "the node answered something else")
+
     static let all: [String: @Sendable (Methods) async throws -> Fields] = [
         "auth.test": { try await $0.testAuth() },
         "apps.connections.open": { try await $0.openConnection() },
@@ -116,8 +119,4 @@ struct Methods: Sendable {
         if list.isPartial { throw ServiceError.shardIsDown }
         return continuation(list.cursor).with(["members": list.items.map(objects.user)])
     }
-}
-
-extension ServiceError {
-    static let otherAnswer = ServiceError(.internal, "the node answered something else")
 }

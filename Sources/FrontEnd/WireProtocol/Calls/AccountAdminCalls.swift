@@ -20,7 +20,9 @@ package enum AccountAdminCalls {
     package static let addAccount = Endpoint<(String, String?), NewPassword>(
         .post, "/admin/users", .operators, id: "addAccount",
         takes: .all(
-            InQuery.text("name").required("name: the user name of the new account") { !$0.isEmpty },
+            InQuery.text("name").required("name", "the user name of the new account") {
+                !$0.isEmpty
+            },
             InQuery.text("displayName")), gives: password
     ).audited { "add user \($0.0)" }
 
@@ -61,7 +63,7 @@ package enum AccountAdminCalls {
         new, wire, _ in
         (wire.username, wire.password) = (new.username, new.password)
     } read: { wire in
-        guard !wire.password.isEmpty else { throw FieldReader.refusal("password", "is missing") }
+        guard !wire.password.isEmpty else { throw ServiceError.invalid("password", "is missing") }
         return NewPassword(username: wire.username, password: wire.password)
     }
 

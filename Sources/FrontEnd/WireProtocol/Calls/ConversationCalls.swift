@@ -90,10 +90,10 @@ package enum ConversationCalls {
             wire.members, "members", max: request.limits.membersPerCall)
         let change: ChangeRequest
         switch ConversationKind(wire.kind) {
-        case nil: throw FieldReader.refusal("kind", "must be DIRECT or GROUP")
+        case nil: throw ServiceError.invalid("kind", "must be DIRECT or GROUP")
         case .direct:
             guard let peer = members.first, members.count == 1 else {
-                throw FieldReader.refusal("members", "a direct conversation names one user")
+                throw ServiceError.invalid("members", "a direct conversation names one user")
             }
             change = .createDirect(peer: peer)
         case .group:
@@ -117,7 +117,7 @@ package enum ConversationCalls {
     private static let patch = InBody.message(WireConversationPatch.self) { wire, request in
         let title = wire.hasTitle ? try request.name(wire.title, "title") : nil
         if wire.hasOpenHistory, !wire.openHistory, wire.open || wire.openPast {
-            throw FieldReader.refusal(
+            throw ServiceError.invalid(
                 "openHistory",
                 wire.open ? "everyone reads an open group" : "openPast opens the history")
         }
@@ -146,7 +146,7 @@ package enum ConversationCalls {
             wire.description_p, "description", max: GroupProfile.descriptionBytesMax)
         let joined = String(text.filter { !$0.isNewline && $0 != "\t" })
         guard ShownName.cleaned(joined) == joined else {
-            throw FieldReader.refusal("description", "has an invisible control character")
+            throw ServiceError.invalid("description", "has an invisible control character")
         }
         profile.description = text
         return profile
@@ -156,7 +156,7 @@ package enum ConversationCalls {
     private static var role: RequestCodec<Role> {
         let body = InBody.message(WireMemberPut.self, ifEmpty: .optional) { wire, _ in
             guard let role = Role(wire.role) else {
-                throw FieldReader.refusal("role", "must be OWNER, ADMIN or MEMBER")
+                throw ServiceError.invalid("role", "must be OWNER, ADMIN or MEMBER")
             }
             return role
         } write: { (role: Role, wire) in
@@ -171,16 +171,14 @@ package enum ConversationCalls {
         wire, request in
         let bytesMax = request.limits.textBytes
         guard wire.draft.utf8.count <= bytesMax else {
-            throw ServiceError(.tooLarge, "draft: longer than \(bytesMax) bytes")
+            throw ServiceError(.tooLarge, field: "draft", "longer than \(bytesMax) bytes")
         }
         for (field, seqs) in [("save", wire.save), ("unsave", wire.unsave)]
         where seqs.count > OwnSettings.savedMax {
-            throw FieldReader.refusal(field, "has more than \(OwnSettings.savedMax) seqs")
+            throw ServiceError.invalid(field, "has more than \(OwnSettings.savedMax) seqs")
         }
         let section = try request.name(wire.section, "section")
-        if let objection = ShownName.objection(to: section, field: "section") {
-            throw ServiceError(.invalidArgument, objection)
-        }
+        if let objection = ShownName.objection(to: section, field: "section") { throw objection }
         var change = wire.settings
         (change.saved, change.unsaved, change.marksRevision) = (wire.save, wire.unsave, 0)
         return change

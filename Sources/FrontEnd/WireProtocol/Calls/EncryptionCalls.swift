@@ -26,7 +26,7 @@ package enum EncryptionCalls {
     /// The newest identity of each user who has one.
     package static let listIdentities = Endpoint<[UserID], [UserIdentity]>(
         .get, "/v1/identities", .user, id: "listIdentities",
-        takes: InQuery.users("users").required("users: is missing"),
+        takes: InQuery.users("users").required("users"),
         gives: .ok(WireUserIdentities.self) { identities, wire, _ in
             wire.identities = identities.map { one in
                 var wire = WireUserIdentity()

@@ -71,14 +71,14 @@ package enum MessageCalls {
             case .conversation(let text):
                 let named: ConversationID = try FieldReader.identifier(text, "conversation")
                 guard named == conversation else {
-                    throw FieldReader.refusal("conversation", "differs from the path's")
+                    throw ServiceError.invalid("conversation", "differs from the path's")
                 }
-            case .user: throw FieldReader.refusal("user", "the path names the conversation")
+            case .user: throw ServiceError.invalid("user", "the path names the conversation")
             case nil: break
             }
             // Nobody could decrypt the message under an id that its sender did not know.
             guard wire.encrypted.isEmpty || !wire.cid.isEmpty || key != nil else {
-                throw FieldReader.refusal(
+                throw ServiceError.invalid(
                     "cid", "is missing, and an encrypted message is bound to it")
             }
             return .send(
@@ -92,7 +92,7 @@ package enum MessageCalls {
             let ((conversation, seq), patch, key) = given
             // A misspelt field must not wipe the caption of a file.
             guard patch.hasText || !patch.encrypted.isEmpty else {
-                throw FieldReader.refusal("text", "is missing")
+                throw ServiceError.invalid("text", "is missing")
             }
             var wire = WireEdit()
             (wire.text, wire.mentions) = (patch.text, patch.mentions)
@@ -107,7 +107,7 @@ package enum MessageCalls {
         .all(InPath.conversation, InBody.message(WireMarkPut.self)).map { given, _ in
             let (conversation, wire) = given
             guard wire.hasDelivered || wire.hasRead else {
-                throw FieldReader.refusal("delivered or read", "one of them is needed")
+                throw ServiceError(.invalidArgument, "delivered or read: one of them is needed")
             }
             return MarkRequest(
                 conversation: conversation, delivered: wire.hasDelivered ? wire.delivered : nil,
@@ -117,7 +117,7 @@ package enum MessageCalls {
     private static let threadPatch: RequestCodec<(read: EntrySequence?, isFollowing: Bool?)> =
         InBody.message(WireThreadPatch.self) { wire, _ in
             guard wire.hasRead || wire.hasFollowing else {
-                throw FieldReader.refusal("read or following", "one of them is needed")
+                throw ServiceError(.invalidArgument, "read or following: one of them is needed")
             }
             return (wire.hasRead ? wire.read : nil, wire.hasFollowing ? wire.following : nil)
         } write: { patch, wire in
@@ -132,7 +132,7 @@ package enum MessageCalls {
             .all(entry, InPath.text("emoji"), key).map { given, request in
                 let ((conversation, seq), text, key) = given
                 guard let emoji = Reaction.emoji(text) else {
-                    throw FieldReader.refusal("emoji", "is not one emoji")
+                    throw ServiceError.invalid("emoji", "is not one emoji")
                 }
                 return MessageRequest(
                     .conversation(conversation), cid: try cid(key: key, request),

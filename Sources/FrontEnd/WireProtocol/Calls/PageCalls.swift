@@ -60,7 +60,7 @@ package enum PageCalls {
         guard let url = links?.first(where: { $0.0 == blob.description })?.1 else { return nil }
         // The link goes into a request line as it is, so nothing that could end one may pass.
         guard url.hasPrefix("/"), url.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
-            throw FieldReader.refusal("media.url", "is no path")
+            throw ServiceError.invalid("media.url", "is no path")
         }
         return url
     }

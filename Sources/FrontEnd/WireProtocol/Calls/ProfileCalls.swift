@@ -57,7 +57,7 @@ package enum ProfileCalls {
 
     package static let getPresence = Endpoint<[UserID], [PresenceView]>(
         .get, "/v1/presence", .user, id: "getPresence",
-        takes: InQuery.users("users").required("users: is missing"),
+        takes: InQuery.users("users").required("users"),
         gives: .ok(WirePresenceList.self) { $1.presence = $0.map($2.writer.presence) })
 
     private static let user = WireForm<UserView, WireUser>(
@@ -127,7 +127,8 @@ package enum ProfileCalls {
             }
             if let name = try name.decode(request, []) { return .named(name) }
             if let ids = try ids.decode(request, []) { return .ids(ids) }
-            throw FieldReader.refusal("username, ids or query", "one of these parameters is needed")
+            throw ServiceError(
+                .invalidArgument, "username, ids or query: one of these parameters is needed")
         }
     }
 
@@ -150,12 +151,12 @@ package enum ProfileCalls {
         {
             guard isSet || isNamed(names) else { return nil }
             if let circle = Circle(value) { return circle }
-            throw FieldReader.refusal(names[0], "must be EVERYONE, FRIENDS or NOBODY")
+            throw ServiceError.invalid(names[0], "must be EVERYONE, FRIENDS or NOBODY")
         }
         var change = ProfileRequest()
         if wire.hasLastSeenVisibility || isNamed(["lastSeenVisibility", "last_seen_visibility"]) {
             guard [.contacts, .nobody].contains(wire.lastSeenVisibility) else {
-                throw FieldReader.refusal("lastSeenVisibility", "must be CONTACTS or NOBODY")
+                throw ServiceError.invalid("lastSeenVisibility", "must be CONTACTS or NOBODY")
             }
             change.isLastSeenVisible = wire.lastSeenVisibility == .contacts
         }

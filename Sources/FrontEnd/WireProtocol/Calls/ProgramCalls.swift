@@ -82,7 +82,7 @@ package enum ProgramCalls {
         WireNewBot.self, ifEmpty: .blank
     ) { wire, _ in
         guard wire.commands.count <= BotSettings.commandsMax else {
-            throw FieldReader.refusal("commands", "are more than \(BotSettings.commandsMax)")
+            throw ServiceError.invalid("commands", "are more than \(BotSettings.commandsMax)")
         }
         let commands = try wire.commands.map {
             try BotSettings.command(typed: $0, field: "commands")

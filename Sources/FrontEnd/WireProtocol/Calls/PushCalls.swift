@@ -36,7 +36,7 @@ package enum PushCalls {
         subscription.wantsOnlyMentions = wire.onlyMentions
         if wire.hasExpirationTime {
             guard let ms = Milliseconds(exactly: wire.expirationTime.rounded()) else {
-                throw FieldReader.refusal("expirationTime", "is not a time")
+                throw ServiceError.invalid("expirationTime", "is not a time")
             }
             subscription.expiresAtMs = ms
         }

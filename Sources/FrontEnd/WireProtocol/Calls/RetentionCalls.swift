@@ -47,7 +47,7 @@ package enum RetentionCalls {
 
     private static let delay: RequestCodec<Milliseconds> = InQuery.number("delayMs").map { ms, _ in
         guard ms ?? 0 <= Lifetime.msMax else {
-            throw FieldReader.refusal("delayMs", "is more than 30 years")
+            throw ServiceError.invalid("delayMs", "is more than 30 years")
         }
         return ms ?? usualDelayMs
     } back: {
@@ -65,7 +65,7 @@ package enum RetentionCalls {
         wire.delay.remainingMs = delay.remainingMs
     } read: { wire in
         guard wire.hasStandard, wire.hasMaximum else {
-            throw FieldReader.refusal("answer", "lacks a field")
+            throw ServiceError.invalid("answer", "lacks a field")
         }
         let meanwhile = RetentionPolicy(
             standard: wire.delay.standard.retention, maximum: wire.delay.maximum.retention)

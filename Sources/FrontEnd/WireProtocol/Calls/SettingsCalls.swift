@@ -32,7 +32,9 @@ package enum SettingsCalls {
         wire.defaultGroups = choices.defaultGroups.map { PeopleCalls.group.wire($0, request) }
         if choices.secondFactor != .nobody { wire.secondFactorRequired = choices.secondFactor.name }
     } read: { wire in
-        guard wire.hasMembersMayInvite else { throw FieldReader.refusal("answer", "lacks a field") }
+        guard wire.hasMembersMayInvite else {
+            throw ServiceError.invalid("answer", "lacks a field")
+        }
         var choices = Choices()
         choices.membersMayInvite = wire.membersMayInvite
         (choices.needsInvitation, choices.isPartial) = (wire.invitationRequired, wire.partial)
@@ -58,7 +60,7 @@ package enum SettingsCalls {
         }
         if wire.hasSecondFactorRequired {
             guard let requirement = SecondFactorRequirement(name: wire.secondFactorRequired) else {
-                throw FieldReader.refusal("secondFactorRequired", "is nobody, operators or all")
+                throw ServiceError.invalid("secondFactorRequired", "is nobody, operators or all")
             }
             changes.append(.requireSecondFactor(requirement))
         }

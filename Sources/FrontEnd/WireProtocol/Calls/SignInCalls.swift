@@ -109,7 +109,7 @@ package enum SignInCalls {
     private static let newGuest = InBody.message(WireNewAccount.self, ifEmpty: .blank) {
         wire, request in
         guard !wire.displayName.allSatisfy(\.isWhitespace) else {
-            throw FieldReader.refusal("displayName", "is missing")
+            throw ServiceError.invalid("displayName", "is missing")
         }
         var guest = Registration(
             username: "", password: "", displayName: wire.displayName,
@@ -139,8 +139,8 @@ package enum SignInCalls {
     }
 
     private static func needCredentials(_ username: String, _ password: String) throws {
-        guard !username.isEmpty else { throw FieldReader.refusal("username", "is missing") }
-        guard !password.isEmpty else { throw FieldReader.refusal("password", "is missing") }
+        guard !username.isEmpty else { throw ServiceError.invalid("username", "is missing") }
+        guard !password.isEmpty else { throw ServiceError.invalid("password", "is missing") }
     }
 }
 

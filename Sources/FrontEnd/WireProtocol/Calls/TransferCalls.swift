@@ -45,7 +45,7 @@ package enum TransferCalls {
     /// An upload in the name of an imported author.
     package static let importFile = Endpoint<UserID, BlobView>(
         .post, "/admin/import/files", .operatorToken,
-        takes: InQuery.id("user").required("user: the id of the author"),
+        takes: InQuery.id("user").required("user", "the id of the author"),
         gives: .created(MediaCalls.upload))
 
     private static let archive: ResponseCodec<Void> = .raw([
@@ -59,7 +59,7 @@ package enum TransferCalls {
         InBody.bytes.map(
             { bytes, _ in
                 guard let value = try? decode(bytes) else {
-                    throw FieldReader.refusal("body", "use the server's release of magpie")
+                    throw ServiceError.invalid("body", "use the server's release of magpie")
                 }
                 return value
             }, back: encode)

@@ -71,14 +71,15 @@ package enum ServerFrameDecoder {
         case .error(let error): return .error(serviceError(error))
         case .closing(let closing):
             guard let raw = UInt16(exactly: closing.code), let code = CloseCode(rawValue: raw)
-            else { throw FieldReader.refusal("closing.code", "is not known") }
+            else { throw ServiceError.invalid("closing.code", "is not known") }
             return .closing(code, waitMs: closing.waitMs)
         }
     }
 
     private static func serviceError(_ wire: WireErrorAnswer) -> ServiceError {
         ServiceError(
-            ErrorCode(rawValue: wire.code) ?? .internal, wire.detail,
+            received: ErrorCode(rawValue: wire.code) ?? .internal, detail: wire.detail,
+            reason: wire.reason, field: wire.field,
             retryAfterMs: wire.hasRetryAfterMs ? wire.retryAfterMs : nil)
     }
 }

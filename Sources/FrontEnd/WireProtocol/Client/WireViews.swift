@@ -19,7 +19,7 @@ enum WireViews {
     /// A whole conversation.
     static func conversation(_ wire: WireConversation) throws(ServiceError) -> ConversationView {
         guard let kind = ConversationKind(wire.kind) else {
-            throw FieldReader.refusal("kind", "is not known")
+            throw ServiceError.invalid("kind", "is not known")
         }
         var view = ConversationView(
             kind: kind, title: wire.title, memberCount: wire.memberCount,
@@ -106,7 +106,7 @@ enum WireViews {
     /// A user's presence.
     static func presence(_ wire: WirePresence) throws(ServiceError) -> PresenceView {
         guard let state = PresenceState(wire.state) else {
-            throw FieldReader.refusal("state", "is not known")
+            throw ServiceError.invalid("state", "is not known")
         }
         return PresenceView(
             user: try FieldReader.identifier(wire.user, "user"), state: state,

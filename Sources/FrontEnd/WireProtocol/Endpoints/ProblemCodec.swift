@@ -11,7 +11,9 @@ package enum ProblemCodec {
         wire.title = title(error.code)
         wire.status = UInt32(clamping: error.code.status)
         wire.code = error.code.rawValue
-        wire.detail = error.detail
+        (wire.detail, wire.reason, wire.field) = (
+            error.detail, error.reason ?? "", error.field ?? ""
+        )
         if let retryAfterMs = error.retryAfterMs { wire.retryAfterMs = retryAfterMs }
         return WireCodec.encode(wire, .json)
     }
@@ -22,7 +24,8 @@ package enum ProblemCodec {
             let code = ErrorCode(rawValue: wire.code)
         {
             return ServiceError(
-                code, wire.detail, retryAfterMs: wire.hasRetryAfterMs ? wire.retryAfterMs : nil)
+                received: code, detail: wire.detail, reason: wire.reason, field: wire.field,
+                retryAfterMs: wire.hasRetryAfterMs ? wire.retryAfterMs : nil)
         }
         let code = ErrorCode.allCases.first { $0.status == status }
         return ServiceError(

@@ -98,11 +98,12 @@ package struct RequestCodec<Value: Sendable>: Sendable {
     /// Refuses with `detail` if the parameter is absent, or fails the test.
     @_optimize(none)
     package func required<Given>(
-        _ detail: String, where isValid: @escaping @Sendable (Given) -> Bool = { _ in true }
+        _ field: String, _ text: String = "is missing",
+        where isValid: @escaping @Sendable (Given) -> Bool = { _ in true }
     ) -> RequestCodec<Given> where Value == Given? {
         RequestCodec<Given>(input: input.required) {
             guard let given = try decode($0, $1), isValid(given) else {
-                throw ServiceError(.invalidArgument, detail)
+                throw ServiceError.invalid(field, text)
             }
             return given
         } encode: {

@@ -63,7 +63,7 @@ package enum InQuery {
             ]
             let given = anchors.compactMap(\.self)
             guard given.count <= 1 else {
-                throw FieldReader.refusal("before", "it excludes after and around")
+                throw ServiceError.invalid("before", "it excludes after and around")
             }
             return given.first ?? .newest
         } back: { anchor in
@@ -83,7 +83,7 @@ package enum InQuery {
     ) -> RequestCodec<Value?> {
         RequestCodec(input: .query(name, schema)) { request, _ in
             guard let text = request.query[name] else { return nil }
-            guard let value = parse(text) else { throw FieldReader.refusal(name, problem) }
+            guard let value = parse(text) else { throw ServiceError.invalid(name, problem) }
             return value
         } encode: { value, request in
             if let value { request.query.append(name + "=" + PercentEncoding.encode("\(value)")) }
@@ -149,10 +149,10 @@ package enum InQuery {
         texts(name, .list(.id)).map { texts, request in
             if texts.isEmpty { return nil }
             let (parts, max) = (texts.flatMap { $0.split(separator: ",") }, request.limits.pageMax)
-            guard parts.count <= max else { throw FieldReader.refusal(name, "more than \(max)") }
+            guard parts.count <= max else { throw ServiceError.invalid(name, "more than \(max)") }
             let ids = parts.compactMap { UserID($0) }
             guard ids.count == parts.count else {
-                throw FieldReader.refusal(name, "is not a list of UUIDs")
+                throw ServiceError.invalid(name, "is not a list of UUIDs")
             }
             return ids
         } back: { ids in
@@ -167,7 +167,7 @@ package enum InQuery {
             guard let given else { return standard }
             let most = max(request.limits)
             guard let limit = Int(exactly: given), (1...most).contains(limit) else {
-                throw FieldReader.refusal("limit", "must be 1…\(most)")
+                throw ServiceError.invalid("limit", "must be 1…\(most)")
             }
             return limit
         } back: {
@@ -244,7 +244,7 @@ extension Form {
     package func number(_ name: String) throws(ServiceError) -> UInt64? {
         guard let text = self[name], !text.isEmpty else { return nil }
         guard text.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let value = UInt64(text) else {
-            throw FieldReader.refusal(name, "is not a whole number")
+            throw ServiceError.invalid(name, "is not a whole number")
         }
         return value
     }

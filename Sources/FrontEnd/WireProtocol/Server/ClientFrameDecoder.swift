@@ -58,16 +58,16 @@ package enum ClientFrameDecoder {
         let id = frame.hasID ? frame.id : nil
         do throws(ServiceError) {
             if let id, id.utf8.count > idBytesMax {
-                throw FieldReader.refusal("id", "longer than \(idBytesMax) bytes")
+                throw ServiceError.invalid("id", "longer than \(idBytesMax) bytes")
             }
             if encoding == .binary,
                 bodyCount(bytes) - bodyCount(Array(frame.unknownFields.data)) > 1
             {
-                throw FieldReader.refusal("frame", "more than one body")
+                throw ServiceError.invalid("frame", "more than one body")
             }
             guard let wire = frame.body else {
                 if id != nil, hasUnknownBody(frame, bytes, encoding) {
-                    throw FieldReader.refusal("frame", "no body that this version knows")
+                    throw ServiceError.invalid("frame", "no body that this version knows")
                 }
                 return ClientFrame(id: id, body: nil)
             }
@@ -137,11 +137,11 @@ package enum ClientFrameDecoder {
         switch auth.proof {
         case .token(let token) where !token.isEmpty: proof = .token(token)
         case .ticket(let ticket) where !ticket.isEmpty: proof = .ticket(ticket)
-        default: throw FieldReader.refusal("auth.token", "token or ticket is missing")
+        default: throw ServiceError.invalid("auth.token", "token or ticket is missing")
         }
         guard auth.hasResume else { return .auth(proof, resume: nil) }
         guard auth.resume.have.count <= limits.haveMax else {
-            throw FieldReader.refusal("auth.resume.have", "more than \(limits.haveMax)")
+            throw ServiceError.invalid("auth.resume.have", "more than \(limits.haveMax)")
         }
         var have: [HaveMark] = []
         for (conversation, seq) in auth.resume.have.sorted(by: { $0.key < $1.key }) {
@@ -162,7 +162,7 @@ package enum ClientFrameDecoder {
         _ wire: WireMarkRequests, _ limits: Limits
     ) throws(ServiceError) -> [MarkRequest] {
         guard wire.marks.count <= limits.haveMax else {
-            throw FieldReader.refusal("mark.marks", "more than \(limits.haveMax)")
+            throw ServiceError.invalid("mark.marks", "more than \(limits.haveMax)")
         }
         return try wire.marks.enumerated().map { index, mark throws(ServiceError) in
             MarkRequest(
@@ -186,7 +186,7 @@ package enum ClientFrameDecoder {
         var limit: Int?
         if pull.hasLimit {
             guard (1...UInt32(clamping: limits.pageMax)).contains(pull.limit) else {
-                throw FieldReader.refusal("pull.limit", "must be 1…\(limits.pageMax)")
+                throw ServiceError.invalid("pull.limit", "must be 1…\(limits.pageMax)")
             }
             limit = Int(pull.limit)
         }

@@ -47,27 +47,27 @@ package struct SearchFields: Sendable {
         if !from.isEmpty { query.from = try FieldReader.identifier(from, prefix + "from") }
         if let replyTo {
             guard query.conversation != nil else {
-                throw FieldReader.refusal(prefix + "replyTo", "needs conversation")
+                throw ServiceError.invalid(prefix + "replyTo", "needs conversation")
             }
             query.replyTo = try FieldReader.sequence(replyTo, prefix + "replyTo")
         }
         for name in has.joined(separator: ",").split(separator: ",") {
             guard let has = SearchHas(rawValue: name.lowercased()) else {
-                throw FieldReader.refusal(
+                throw ServiceError.invalid(
                     prefix + "has", "must be of \(Self.names(SearchHas.allCases))")
             }
             query.has.insert(has)
         }
         if !sort.isEmpty {
             guard let sort = SearchSort(rawValue: sort.lowercased()) else {
-                throw FieldReader.refusal(
+                throw ServiceError.invalid(
                     prefix + "sort", "must be one of \(Self.names(SearchSort.allCases))")
             }
             query.sort = sort
         }
         if let limit {
             guard let count = Int(exactly: limit), (1...SearchQuery.limitMax).contains(count) else {
-                throw FieldReader.refusal(
+                throw ServiceError.invalid(
                     prefix + "limit", "must be 1…\(SearchQuery.limitMax)")
             }
             query.limit = count
@@ -78,7 +78,7 @@ package struct SearchFields: Sendable {
         }
         let offsets = -Self.utcOffsetMinutesMax...Self.utcOffsetMinutesMax
         guard offsets.contains(utcOffsetMinutes) else {
-            throw FieldReader.refusal(
+            throw ServiceError.invalid(
                 prefix + "utcOffsetMinutes",
                 "must be \(offsets.lowerBound)…\(offsets.upperBound)")
         }
@@ -95,7 +95,7 @@ package struct SearchFields: Sendable {
             if code.isEmpty || code == "*" || codes.contains(code) { continue }
             guard (2...3).contains(code.utf8.count), code.utf8.allSatisfy({ $0 &- 0x61 < 26 })
             else {
-                throw FieldReader.refusal(field, "must be language tags, such as de,en-GB")
+                throw ServiceError.invalid(field, "must be language tags, such as de,en-GB")
             }
             codes.append(code)
         }

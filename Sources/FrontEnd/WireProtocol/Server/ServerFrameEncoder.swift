@@ -83,7 +83,9 @@ package enum ServerFrameEncoder {
         case .error(let error):
             var wire = WireErrorAnswer()
             wire.code = error.code.rawValue
-            wire.detail = error.detail
+            (wire.detail, wire.reason, wire.field) = (
+                error.detail, error.reason ?? "", error.field ?? ""
+            )
             if let retryAfterMs = error.retryAfterMs { wire.retryAfterMs = retryAfterMs }
             return .error(wire)
         case .closing(let code, let waitMs):

@@ -159,7 +159,7 @@ final class LiveSessions: Feature {
     ) {
         let most = NodeLimits.presenceUsersMax
         guard users.count <= most, conversations.count <= most else {
-            let error = ServiceError(.invalidArgument, "watch: at most \(most) at once")
+            let error = ServiceError.invalid("watch", "at most \(most) at once")
             return shards.refuse(answer, error)
         }
         let user = identity.user

@@ -102,8 +102,8 @@ extension Switchboard {
             endpoint, conversations: conversations,
             users: users.filter(\.isVisible).map(\.user))
         guard isTaken else {
-            let error = ServiceError(
-                .invalidArgument, "watch: more conversations or users than one socket may watch")
+            let error = ServiceError.invalid(
+                "watch", "more conversations or users than one socket may watch")
             return answer(.failure(error))
         }
         presence.show(users, answer: answer)

@@ -6,6 +6,11 @@ import ShardStore
 /// The changes of the map by which invited machines become nodes. The caller has checked that the
 /// machine holds the invitation's code, and the key that it names.
 package struct Admissions: Sendable {
+    /// For an invitation that the map does not have.
+    package static let unknownInvitation: ServiceError = ServiceError(
+        .gone,
+        "this invitation was revoked, or has expired: get another with 'magpie admin invite-node'")
+
     private let maps: MapChanges
     private let keeper: RosterKeeper
 
@@ -112,7 +117,7 @@ package struct Admissions: Sendable {
         _ wish: ClusterMap.Node, _ labels: SiteChange, by id: UInt32, to map: inout ClusterMap
     ) throws {
         guard let index = map.invitations.firstIndex(where: { $0.id == id }) else {
-            throw ServiceError.unknownInvitation
+            throw Self.unknownInvitation
         }
         let invitation = map.invitations[index]
         let known = map.nodes.firstIndex { $0.fingerprint == wish.fingerprint && !$0.isLeaving }
@@ -176,11 +181,4 @@ package struct Admissions: Sendable {
                 .conflict, "node \(number) is alive: stop it before another takes its place")
         }
     }
-}
-
-extension ServiceError {
-    /// For an invitation that the map does not have.
-    package static let unknownInvitation: ServiceError = ServiceError(
-        .gone,
-        "this invitation was revoked, or has expired: get another with 'magpie admin invite-node'")
 }

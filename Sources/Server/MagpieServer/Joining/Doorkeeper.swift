@@ -197,7 +197,7 @@ struct Doorkeeper: Sendable {
                     invitation: invitation.id, expiresAtMs: invitation.expiresAtMs,
                     fingerprint: identity.fingerprint, key: key
                 ).proof)
-        else { throw ServiceError.unknownInvitation }
+        else { throw Admissions.unknownInvitation }
         let what = "join with the node invitation \(invitation.name)"
         var metadata: Logger.Metadata = ["audit": "\(what)", "address": "\(host)"]
         do {

@@ -119,7 +119,7 @@ package enum ClusterCalls {
     package static let inviteNode = Endpoint<(Milliseconds, UInt16?), JoiningStatus>(
         .post, "/admin/node-invites", .operatorToken,
         takes: .all(
-            InQuery.number("lifeMs").required("lifeMs: how long the invitation works"),
+            InQuery.number("lifeMs").required("lifeMs", "how long the invitation works"),
             node(named: "replace")), gives: .json()
     ).audited { _, lost in "invite a node" + (lost.map { " to replace node \($0)" } ?? "") }
 
@@ -145,20 +145,20 @@ package enum ClusterCalls {
     }
 
     private static let node: RequestCodec<UInt16> = node(named: "node")
-        .required("node: the number of a node, from 1")
+        .required("node", "the number of a node, from 1")
 
     private static let shard: RequestCodec<UInt32> =
         InQuery
         .parameter("shard", problem: "the number of a shard") { UInt32($0) }
-        .required("shard: the number of a shard")
+        .required("shard", "the number of a shard")
 
-    private static let peer = InQuery.text("peer").required("peer: HOST:PORT for other nodes") {
+    private static let peer = InQuery.text("peer").required("peer", "HOST:PORT for other nodes") {
         guard let colon = $0.lastIndex(of: ":"), colon > $0.startIndex else { return false }
         return UInt16($0[colon...].dropFirst()) ?? 0 > 0
     }
 
     private static var addresses: RequestCodec<(peer: String, url: String)> {
-        let url = InQuery.text("url").required("url: where clients reach the node") {
+        let url = InQuery.text("url").required("url", "where clients reach the node") {
             $0.hasPrefix("http")
         }
         return .fields(of: (peer: "", url: "")).with(\.peer, peer).with(\.url, url)

@@ -39,7 +39,7 @@ struct SignInFlow: Sendable {
     /// The URL of the provider's page, which sends the browser back to `callback`.
     func start(challenge: String, callback: String) async throws -> String {
         guard Base64URL.decode(challenge)?.count == SHA256.byteCount else {
-            throw ServiceError(.invalidArgument, "challenge: expected a SHA-256 in Base64URL")
+            throw ServiceError.invalid("challenge", "expected a SHA-256 in Base64URL")
         }
         guard callback.utf8.count <= SignInState.callbackBytesMax else {
             throw ServiceError(.invalidArgument, "the URL of this server is too long")
@@ -79,8 +79,8 @@ struct SignInFlow: Sendable {
         guard let body = try? JSONDecoder().decode(ProviderSession.self, from: Data(bytes)),
             (43...128).contains(body.verifier.utf8.count)
         else {
-            throw ServiceError(
-                .invalidArgument, "body: expected JSON with code and a verifier of 43 to 128 bytes")
+            throw ServiceError.invalid(
+                "body", "expected JSON with code and a verifier of 43 to 128 bytes")
         }
         let parts = body.code.split(separator: ".", maxSplits: 1).map(String.init)
         guard parts.count == 2, let state = SignInState.open(parts[0], key: key, nowMs: nowMs),

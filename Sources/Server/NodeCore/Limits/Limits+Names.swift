@@ -1,4 +1,4 @@
-import ChatModel
+package import ChatModel
 
 extension Limits {
     /// Cleans and shortens a name that a program chose. Such a name is never refused.
@@ -9,8 +9,10 @@ extension Limits {
     }
 
     /// What is wrong with a display name that a person typed; nil if nothing is.
-    package func objection(toDisplayName name: String) -> String? {
-        guard name.utf8.count <= nameBytes else { return "displayName: at most \(nameBytes) bytes" }
+    package func objection(toDisplayName name: String) -> ServiceError? {
+        guard name.utf8.count <= nameBytes else {
+            return .invalid("displayName", "at most \(nameBytes) bytes")
+        }
         return ShownName.objection(to: name, field: "displayName")
     }
 }

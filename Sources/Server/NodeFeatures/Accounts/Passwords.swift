@@ -67,7 +67,7 @@ package final class Passwords: Sendable {
                 if credential.isEmpty { return next() }
                 guard matches(password ?? "", credential) else {
                     return shards.refuse(
-                        answer, ServiceError(.permissionDenied, "\(field): does not match"))
+                        answer, ServiceError(.permissionDenied, field: field, "does not match"))
                 }
                 tries.forgive(user, from: place)
                 next()

@@ -106,10 +106,10 @@ package final class Profiles: Feature {
         if let objection = limits.objection(toDisplayName: request.displayName ?? "")
             ?? request.password.flatMap(Names.objection(toPassword:))
         {
-            return shards.refuse(answer, ServiceError(.invalidArgument, objection))
+            return shards.refuse(answer, objection)
         }
         if let avatar = request.avatar, !avatar.isEmpty, BlobID(avatar) == nil {
-            return shards.refuse(answer, ServiceError(.invalidArgument, "avatar: no blob id"))
+            return shards.refuse(answer, ServiceError.invalid("avatar", "no blob id"))
         }
         let reachesOthers =
             request.displayName != nil || request.avatar != nil || request.writers != nil
@@ -175,7 +175,8 @@ package final class Profiles: Feature {
         guard let picture = profile.avatar.flatMap({ BlobID($0) }) else { return next() }
         shards.read(shards.fresh(picture), for: .user(user), orRefuse: answer) { queries in
             guard try queries.fate(picture)?.isKept == false else { return }
-            throw ServiceError(.notFound, "avatar: no blob \(picture); upload the picture again")
+            throw ServiceError(
+                .notFound, field: "avatar", "no blob \(picture); upload the picture again")
         } then: {
             next()
         }

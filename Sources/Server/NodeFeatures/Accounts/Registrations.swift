@@ -9,8 +9,7 @@ import WireProtocol
 
 /// Makes new accounts and guests, and checks the invitations that let them in.
 package final class Registrations: Feature {
-    private static let notInvited = ServiceError(
-        .permissionDenied, ServiceError.invitationOver.detail)
+    private static let notInvited = ServiceError.invitationOver.with(code: .permissionDenied)
 
     private let shards: Shards
     private let names: Names
@@ -114,11 +113,9 @@ package final class Registrations: Feature {
         // First the invitation: strangers must not learn which names are taken.
         let invitation = try invitation(of: request, names.newUser(name), queries)
         if invitation?.terms.account != nil { return invitation }
-        if let objection = UserName.objection(to: name) {
-            throw ServiceError(.invalidArgument, objection)
-        }
+        if let objection = UserName.objection(to: name) { throw objection }
         if try names.users(name).contains(where: { try queries.user($0) != nil }) {
-            throw ServiceError(.conflict, "username: \(name) is taken")
+            throw ServiceError(.conflict, field: "username", "\(name) is taken")
         }
         return invitation
     }
@@ -129,7 +126,7 @@ package final class Registrations: Feature {
             ?? (request.isGuest ? nil : Names.objection(toPassword: request.password))
             ?? limits.objection(toDisplayName: request.displayName ?? "")
         {
-            return ServiceError(.invalidArgument, objection)
+            return objection
         }
         let nowMs = shards.wallMs
         return tries.countAccount(from: request.network, nowMs: nowMs).map {

@@ -246,7 +246,7 @@ package final class SignIns: Authenticator, Feature {
             if !isForSetUp, try queries.needsSecondFactor(identity.user) {
                 // On a socket, a denied permission would say that the account is closed.
                 let refusal = ServiceError.secondFactorIsRequired
-                throw scope == nil ? ServiceError(.unauthenticated, refusal.detail) : refusal
+                throw scope == nil ? refusal.with(code: .unauthenticated) : refusal
             }
             if isNews { noteUse(of: identity) }
             var identity = identity

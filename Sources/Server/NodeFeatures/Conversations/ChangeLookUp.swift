@@ -54,9 +54,7 @@ package final class ChangeLookUp: Sendable {
             // A retry gets the group that exists, whatever its members have decided since.
             if let cid, try queries.change(of: Names.group(user, cid)) != nil { break }
             guard members.count <= limits.membersPerCall else {
-                throw ServiceError(
-                    .invalidArgument,
-                    "members: at most \(limits.membersPerCall) a call")
+                throw ServiceError.invalid("members", "at most \(limits.membersPerCall) a call")
             }
             try queries.refuseConfined(user)
             try queries.refuseProgram(user)
@@ -89,7 +87,7 @@ package final class ChangeLookUp: Sendable {
         case .setGroupProfile(_, let change):
             guard let picture = change.picture else { break }
             guard try queries.blob(picture)?.uploader == user, try queries.mayAttach(user, picture)
-            else { throw ServiceError(.notFound, "avatar: you have no upload \(picture)") }
+            else { throw ServiceError(.notFound, field: "avatar", "you have no upload \(picture)") }
             return Found(showsBlobs: true)
         case .setRetention: return Found(policy: try queries.retentionPolicy())
         case .mark, .markPart, .setTitle, .setRule, .changeMember: break

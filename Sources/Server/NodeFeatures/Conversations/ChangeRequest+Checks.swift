@@ -35,20 +35,17 @@ extension ChangeRequest {
 
     /// The refusal of a title or file name that must not be shown; nil if there is none.
     var nameRefusal: ServiceError? {
-        let objection: String?
         switch self {
         case .createGroup(_, let title, _), .setTitle(_, let title):
-            objection = ShownName.objection(to: title, field: "title")
+            return ShownName.objection(to: title, field: "title")
         case .message(let message):
             guard message.change.content?.hasMedia == true else { return nil }
-            objection =
-                message.change.content?.media.lazy
+            return message.change.content?.media.lazy
                 .compactMap { ShownName.objection(to: $0.name, field: "media.name") }.first
         case .mark, .markPart, .createDirect, .setGroupProfile, .setRule, .setRetention,
             .changeMember:
-            objection = nil
+            return nil
         }
-        return objection.map { ServiceError(.invalidArgument, $0) }
     }
 
     /// True if the command depends on rows outside its conversation; see ``ChangeLookUp``.

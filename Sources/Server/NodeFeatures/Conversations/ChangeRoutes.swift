@@ -102,7 +102,7 @@ package struct ChangeRoutes: Feature {
         let (id, patch) = call.input
         // A refusal leaves everything as it was: so first what owners alone may do.
         if let objection = patch.title.flatMap({ ShownName.objection(to: $0, field: "title") }) {
-            throw ServiceError(.invalidArgument, objection)
+            throw objection
         }
         if let picture = patch.profile.picture, patch.title != nil || !patch.rules.isEmpty {
             _ = try await answer { downloads.openBlob(.user(picture, call.identity), answer: $0) }

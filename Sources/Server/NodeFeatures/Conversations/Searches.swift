@@ -61,7 +61,7 @@ package final class Searches: Feature {
         if let text = query.cursor {
             cursor = SearchCursor(text, query.sort)
             if cursor == nil {
-                let error = ServiceError(.invalidArgument, "cursor: is not one of ours")
+                let error = ServiceError.invalid("cursor", "is not one of ours")
                 return shards.refuse(answer, error)
             }
         }

@@ -8,6 +8,10 @@ import WireProtocol
 
 /// Takes and gives people's identities and key backups.
 package final class Identities: Feature {
+    /// For a first identity or a first key epoch with the setting `encryption` off.
+    static let encryptionIsOff: ServiceError = ServiceError(
+        .permissionDenied, "the operator of this server has switched encryption off")
+
     private let isOffered: Bool
     private let shards: Shards
     private let rules: RulesInForce
@@ -39,7 +43,7 @@ package final class Identities: Feature {
         shards.read(.slots([user.slot]), by: identity, orRefuse: answer) { [self] queries in
             try Self.checkFormat(of: new)
             guard try queries.isNew(new, of: user) else { return false }
-            guard isOffered || new.version > 1 else { throw ServiceError.encryptionIsOff }
+            guard isOffered || new.version > 1 else { throw Self.encryptionIsOff }
             try checkRate(try queries.identityTimes(of: user))
             return true
         } then: { [self] isNew in
@@ -60,10 +64,10 @@ package final class Identities: Feature {
 
     private static func checkFormat(of new: OwnIdentity) throws {
         guard PublicIdentity(new.identity)?.isOnCurve == true else {
-            throw ServiceError(.invalidArgument, "identity: is not two points of P-256")
+            throw ServiceError.invalid("identity", "is not two points of P-256")
         }
         guard new.hasBackupLength else {
-            throw ServiceError(.invalidArgument, "backup: has a wrong length")
+            throw ServiceError.invalid("backup", "has a wrong length")
         }
     }
 
@@ -86,10 +90,4 @@ package final class Identities: Feature {
 extension PublicIdentity {
     /// Whether both points are points of P-256.
     var isOnCurve: Bool { P256.isPoint(signingPoint) && P256.isPoint(agreementPoint) }
-}
-
-extension ServiceError {
-    /// For a first identity or a first key epoch with the setting `encryption` off.
-    static let encryptionIsOff = ServiceError(
-        .permissionDenied, "the operator of this server has switched encryption off")
 }

@@ -49,10 +49,10 @@ package final class KeyEpochs: Feature {
             try queries.prefetch(in: conversation, [conversation], queries.audience)
             let record = try Self.validRecord(of: keyEpoch, in: conversation)
             guard record.signer.user == user else {
-                throw ServiceError(.conflict, "record: only its signer posts it")
+                throw ServiceError(.conflict, field: "record", "only its signer posts it")
             }
             guard try isOffered || queries.isEncrypted(conversation) else {
-                throw ServiceError.encryptionIsOff
+                throw Identities.encryptionIsOff
             }
             let hash = SHA256.hash(record.signedBytes)
             return try queries.isNew(record, hash: hash) ? (record, hash) : nil
@@ -76,9 +76,8 @@ package final class KeyEpochs: Feature {
             guard (1...SharedKeys.countMax).contains(shared.keys.count),
                 Set(shared.keys.map(\.keyEpoch)).count == shared.keys.count
             else {
-                throw ServiceError(
-                    .invalidArgument,
-                    "keys: must be 1 to \(SharedKeys.countMax), each of another key epoch")
+                throw ServiceError.invalid(
+                    "keys", "must be 1 to \(SharedKeys.countMax), each of another key epoch")
             }
             try Self.check(wrapped: shared.keys.map(\.key))
             return try queries.needed(of: shared, in: conversation)
@@ -97,22 +96,21 @@ package final class KeyEpochs: Feature {
     private static func validRecord(
         of keyEpoch: KeyEpoch, in conversation: ConversationID
     ) throws -> KeyEpochRecord {
-        func refusal(_ detail: String) -> ServiceError { ServiceError(.invalidArgument, detail) }
         guard let record = KeyEpochRecord(keyEpoch.record) else {
-            throw refusal("record: does not have the layout of a key epoch record")
+            throw ServiceError.invalid("record", "does not have the layout of a key epoch record")
         }
         guard record.conversation == conversation else {
-            throw refusal("record: names another conversation")
+            throw ServiceError.invalid("record", "names another conversation")
         }
         guard keyEpoch.keys.count == record.members.count else {
-            throw refusal("keys: must be one for each member of the record")
+            throw ServiceError.invalid("keys", "must be one for each member of the record")
         }
         let signingPoint = record.signer.identity.signingPoint
         guard P256.verify(record.signature, of: record.signedBytes, by: signingPoint) else {
-            throw refusal("record: its signature does not hold")
+            throw ServiceError.invalid("record", "its signature does not hold")
         }
         guard record.members.allSatisfy(\.identity.isOnCurve) else {
-            throw refusal("record: an identity is not two points of P-256")
+            throw ServiceError.invalid("record", "an identity is not two points of P-256")
         }
         try check(wrapped: keyEpoch.keys)
         return record
@@ -121,7 +119,7 @@ package final class KeyEpochs: Feature {
     private static func check(wrapped keys: [[UInt8]]) throws {
         for (place, bytes) in keys.enumerated() {
             guard let key = WrappedKey(bytes), P256.isPoint(key.point) else {
-                throw ServiceError(.invalidArgument, "keys[\(place)]: is no wrapped key")
+                throw ServiceError.invalid("keys[\(place)]", "is no wrapped key")
             }
         }
     }

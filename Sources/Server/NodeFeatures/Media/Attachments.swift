@@ -49,8 +49,7 @@ package final class Attachments: Sendable {
         _ media: [MediaReference], areEncrypted: Bool = false, for user: UserID, _ queries: Queries
     ) throws -> [MediaReference] {
         guard media.count <= limits.mediaPerMessage else {
-            throw ServiceError(
-                .invalidArgument, "media: at most \(limits.mediaPerMessage)")
+            throw ServiceError.invalid("media", "at most \(limits.mediaPerMessage)")
         }
         func record(_ blob: BlobID) throws -> BlobRecord {
             guard let record = try queries.blob(blob), try queries.mayAttach(user, blob) else {
@@ -76,9 +75,8 @@ package final class Attachments: Sendable {
         _ file: BlobRecord, thumbnail: BlobRecord?
     ) throws -> MediaReference {
         guard thumbnail?.size ?? 0 <= thumbnailBytesMax + encryptionBytes else {
-            throw ServiceError(
-                .invalidArgument,
-                "media.thumbnail: must have at most \(thumbnailBytesMax >> 20) MiB")
+            throw ServiceError.invalid(
+                "media.thumbnail", "must have at most \(thumbnailBytesMax >> 20) MiB")
         }
         return MediaReference(
             blob: file.blob, name: "", type: file.type, size: file.size,
@@ -91,9 +89,9 @@ package final class Attachments: Sendable {
         guard thumbnail.size <= thumbnailBytesMax,
             sides.allSatisfy((1...thumbnailPixelsMax).contains)
         else {
-            throw ServiceError(
-                .invalidArgument,
-                "media.thumbnail: must be a JPEG, PNG or WebP picture of at most "
+            throw ServiceError.invalid(
+                "media.thumbnail",
+                "must be a JPEG, PNG or WebP picture of at most "
                     + "\(thumbnailPixelsMax) pixels a side and \(thumbnailBytesMax >> 20) MiB")
         }
     }

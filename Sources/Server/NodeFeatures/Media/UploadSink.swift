@@ -45,11 +45,10 @@ final class UploadSink: @unchecked Sendable {
             try take(last)
             try write(filter.finish())
             if let claimed = request.contentHash, claimed != sentDigest.finish() {
-                throw ServiceError(
-                    .invalidArgument, "X-Content-SHA256: the content has another hash")
+                throw ServiceError.invalid("X-Content-SHA256", "the content has another hash")
             }
             if let size = request.size, size != sentBytes {
-                throw ServiceError(.invalidArgument, "Content-Length: the content has another size")
+                throw ServiceError.invalid("Content-Length", "the content has another size")
             }
             #if PlantedBugs
                 // The name is then made of the hash, so ``sync(_:)`` stages the file.

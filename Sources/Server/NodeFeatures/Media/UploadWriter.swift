@@ -64,7 +64,7 @@ package final class UploadWriter: Sendable {
         let size = request.size ?? 0
         if size > quota.fileBytesMax { return shards.refuse(answer, tooLarge) }
         if let hash = request.contentHash, hash.count != SHA256.byteCount {
-            let error = ServiceError(.invalidArgument, "X-Content-SHA256: 64 hexadecimal digits")
+            let error = ServiceError.invalid("X-Content-SHA256", "64 hexadecimal digits")
             return shards.refuse(answer, error)
         }
         if let refusal = disk.additionRefusal ?? disk.inodeRefusal ?? media.refusal {
@@ -154,7 +154,7 @@ package final class UploadWriter: Sendable {
     }
 
     private var tooLarge: ServiceError {
-        ServiceError(.tooLarge, "media: at most \(quota.fileBytesMax) bytes")
+        ServiceError(.tooLarge, field: "media", "at most \(quota.fileBytesMax) bytes")
     }
 
     /// Throws if a file of this size is larger than the server allows.

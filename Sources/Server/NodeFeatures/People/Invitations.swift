@@ -63,7 +63,7 @@ package struct Invitations: Feature {
         terms.guestUntilMs = try wanted.guestUntilMs.map { try future($0, "guestUntilMs") }
         terms.expiresMs = min(try future(wanted.expiresMs, "expiresMs"), terms.guestUntilMs ?? .max)
         guard terms.guestUntilMs == nil || terms.conversation != nil else {
-            throw ServiceError(.invalidArgument, "conversation: guests need a group")
+            throw ServiceError.invalid("conversation", "guests need a group")
         }
         let invitation = Invitation(
             id: InvitationID(hash: random.bytes(16)), maker: maker?.user,
@@ -92,7 +92,7 @@ package struct Invitations: Feature {
         let (nowMs, durationMax) = (shards.wallMs, Milliseconds(1e12))
         let time = ms < durationMax ? nowMs + ms : ms
         guard time > nowMs, time < nowMs + durationMax else {
-            throw ServiceError(.invalidArgument, "\(field): must lie within the next 30 years")
+            throw ServiceError.invalid(field, "must lie within the next 30 years")
         }
         return time
     }

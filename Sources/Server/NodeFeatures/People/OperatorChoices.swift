@@ -22,7 +22,8 @@ package struct OperatorChoices: Feature {
         var closed: [ConversationID] = []
         for case .setDefaultGroup(let group, true) in changes {
             guard try queries.group(group, asker: nil) != nil else {
-                throw ServiceError(.notFound, "addGroup: no such open group; its owner can open it")
+                throw ServiceError(
+                    .notFound, field: "addGroup", "no such open group; its owner can open it")
             }
             // Default groups that were closed are not shown, and must not count to the limit.
             closed = try queries.defaultGroups().filter { id in

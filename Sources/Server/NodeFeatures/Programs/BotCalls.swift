@@ -5,6 +5,9 @@ import Session
 
 /// Answers what bots ask beside the questions of every member.
 package final class BotCalls: BotPort {
+    private static let noChannel: ServiceError = ServiceError(
+        .notFound, "no such conversation, or the bot is no member of it")
+
     private let shards: Shards
     private let names: Names
     private let permits: BotPermits
@@ -31,7 +34,7 @@ package final class BotCalls: BotPort {
                     }
                 case .group(let name): try queries.group(named: name, of: bot.user)
                 }
-            guard let found else { throw ServiceError.noChannel }
+            guard let found else { throw Self.noChannel }
             return try queries.described(found)
         }
     }
@@ -49,7 +52,7 @@ package final class BotCalls: BotPort {
     ) {
         shards.read(.all, by: bot, answer) { queries in
             guard let page = try queries.history(of: conversation, request, bot: bot.user) else {
-                throw ServiceError.noChannel
+                throw Self.noChannel
             }
             return page
         }
@@ -61,7 +64,7 @@ package final class BotCalls: BotPort {
     ) {
         shards.read(.all, by: program, answer) { [names] queries in
             if case .conversation(let id) = target, try !queries.isMember(program.user, of: id) {
-                throw ServiceError.noChannel
+                throw Self.noChannel
             }
             return try queries.people(
                 wanted, andEverybody: andEverybody, at: target, asker: program.user, names)
@@ -103,9 +106,4 @@ package final class BotCalls: BotPort {
     func withdrawReply(to command: SlashCommand, by bot: Identity, answer: @escaping Answer<Void>) {
         replies.withdraw(from: command, by: bot, answer: answer)
     }
-}
-
-extension ServiceError {
-    fileprivate static let noChannel = ServiceError(
-        .notFound, "no such conversation, or the bot is no member of it")
 }

@@ -74,7 +74,7 @@ extension BotEvents: BotEventPort {
                     .permissionDenied, "this bot has an eventsUrl: remove it to use Socket Mode")
             }
             guard baseURL.utf8.count <= Self.urlBytesMax else {
-                throw ServiceError(.invalidArgument, "Host: is too long")
+                throw ServiceError.invalid("Host", "is too long")
             }
             return permits.ticket(
                 SocketTicket(bot: bot, number: settings.socket &+ 1, baseURL: baseURL))

@@ -143,12 +143,10 @@ package final class ProgramAccounts: Feature {
         _ queries: Queries
     ) throws -> Plan<BotView> {
         let name = UserName.fold(String(typed.trimmingPrefix("@")))
-        if let objection = UserName.objection(to: name) {
-            throw ServiceError(.invalidArgument, objection)
-        }
+        if let objection = UserName.objection(to: name) { throw objection }
         try check(displayName: displayName, eventsURL: settings.eventsURL)
         guard try names.users(name).allSatisfy({ try queries.user($0) == nil }) else {
-            throw ServiceError(.conflict, "username: is taken")
+            throw ServiceError(.conflict, field: "username", "is taken")
         }
         let secret = ProgramSecret(of: names.newUser(name), random)
         let new = account(secret, name: name, shownAs: displayName ?? name)
@@ -204,19 +202,15 @@ package final class ProgramAccounts: Feature {
     private func check(displayName: String?, eventsURL: String?) throws {
         if let displayName { try check(name: displayName, "displayName") }
         if let url = eventsURL, !url.isEmpty, let objection = events.poster?.objection(to: url) {
-            throw ServiceError(.invalidArgument, "eventsUrl: \(objection)")
+            throw ServiceError.invalid("eventsUrl", objection)
         }
     }
 
     private func check(name: String, _ field: String) throws {
-        let objection: String? =
-            if name.allSatisfy(\.isWhitespace) {
-                "\(field): is missing"
-            } else if name.utf8.count > limits.nameBytes {
-                "\(field): at most \(limits.nameBytes) bytes"
-            } else {
-                ShownName.objection(to: name, field: field)
-            }
-        if let objection { throw ServiceError(.invalidArgument, objection) }
+        if name.allSatisfy(\.isWhitespace) { throw ServiceError.invalid(field, "is missing") }
+        guard name.utf8.count <= limits.nameBytes else {
+            throw ServiceError.invalid(field, "at most \(limits.nameBytes) bytes")
+        }
+        if let objection = ShownName.objection(to: name, field: field) { throw objection }
     }
 }

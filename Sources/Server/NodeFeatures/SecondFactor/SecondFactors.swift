@@ -46,7 +46,7 @@ package struct SecondFactors: Feature {
         try requirePassword(of: call.user, queries)
         var view = try queries.secondFactor(of: call.user)
         guard let secret = OneTimeCode.secret(ofText: call.input.secret) else {
-            throw ServiceError(.invalidArgument, "secret: must be 32 characters of Base32")
+            throw ServiceError.invalid("secret", "must be 32 characters of Base32")
         }
         // The asker knows this secret, so a wrong code is no guess and need not count.
         guard let step = TypedCode(call.input.code).step(secret: secret, nowMs: shards.wallMs)

@@ -101,7 +101,7 @@ package final class BackupSource: Feature {
         case .note(let bytes):
             shards.onUpkeepLane(.any, reply) { [self] _ in
                 guard let record = try? PlaceRecord(decoding: bytes) else {
-                    throw ServiceError(.invalidArgument, "body: is no record of a place")
+                    throw ServiceError.invalid("body", "is no record of a place")
                 }
                 guard
                     record.span != nil

@@ -25,7 +25,7 @@ export function withQuery(path, fields) {
   return query ? `${path}?${query}` : path;
 }
 
-const REASONS = {
+const WORDS = {
   invalid_argument: t("refusedInvalid"),
   unauthenticated: t("pleaseSignInAgain"),
   permission_denied: t("refusedDenied"),
@@ -40,24 +40,34 @@ const REASONS = {
   internal: t("refusedFailed"),
 };
 
-// The server explains in English. In other languages its explanation follows the reason.
+// A node of 0.5.0 sends only its sentence, which begins with the field if there is one.
+const RELEASED_SENTENCES = {
+  second_factor_required: "second factor:",
+  older_nodes: "not every node runs this release",
+};
+const releasedReason = (detail) =>
+  Object.entries(RELEASED_SENTENCES).find(([, start]) => detail?.startsWith(start))?.[0];
+
+// The server explains in English. In other languages its explanation follows our words.
 export class Problem extends Failure {
   status; // It is 0 if there was no HTTP answer.
   code;
-  subject; // The server's explanation begins with this and a colon, as "password".
+  reason; // It tells errors of one code apart.
+  field; // The part of the request that is at fault, as "password".
   retryAfterMs;
 
   // Without a body, the answer is a proxy's.
   constructor(status, body) {
     const code =
       body?.code || (status === 413 ? "too_large" : status > 501 ? "unavailable" : "internal");
-    const reason = REASONS[code] || REASONS.unavailable;
+    const words = WORDS[code] || WORDS.unavailable;
     const detail = body?.detail && sentence(body.detail);
-    super(!detail ? reason : language === "en" ? detail : `${reason} (${detail})`);
+    super(!detail ? words : language === "en" ? detail : `${words} (${detail})`);
     this.status = status;
-    this.subject = body?.detail?.match(/^([\w ]+): /)?.[1];
+    this.reason = body?.reason ?? releasedReason(body?.detail);
+    this.field = body?.field ?? body?.detail?.match(/^([^ :]+): /)?.[1];
     // This refusal ends once the account has a second factor, so it must not count as final.
-    this.code = this.subject === "second factor" ? "needs_factor" : code;
+    this.code = this.reason === "second_factor_required" ? "needs_factor" : code;
     this.retryAfterMs = Number(body?.retryAfterMs || 0);
   }
 }
@@ -68,7 +78,7 @@ export const withOthers = (words) =>
 
 export const unreachable = () =>
   Object.assign(new Problem(0, { code: "unavailable" }), {
-    message: withOthers(REASONS.unavailable),
+    message: withOthers(WORDS.unavailable),
   });
 
 // Whether the same request may succeed later.

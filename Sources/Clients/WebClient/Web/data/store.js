@@ -225,7 +225,7 @@ export class Store extends EventTarget {
   // Before all nodes are upgraded, nobody has keys. Any other failure leaves the question open.
   async hasIdentity() {
     const own = await this.api.callOnce("GET", "v1/me/identities").catch((error) => {
-      if (!error.message.includes("every node runs this release")) throw error;
+      if (error.reason !== "older_nodes") throw error;
     });
     return own?.identities?.length > 0;
   }

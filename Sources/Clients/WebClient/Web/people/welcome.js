@@ -174,8 +174,8 @@ export class Welcome {
         ...(isNew ? { invite: invitation?.code } : { code: this.codeStep?.code }),
       })
       .catch((problem) => {
-        if (problem.subject === "code") return this.askForCode(problem);
-        if (problem.subject === "lost factor") throw new Failure(t("factorIsLost"));
+        if (problem.field === "code") return this.askForCode(problem);
+        if (problem.reason === "second_factor_lost") throw new Failure(t("factorIsLost"));
         const words = {
           unauthenticated: t("wrongPassword"),
           conflict: way === SIGN_UP && t("nameIsTaken", { name: body.username }),

@@ -43,8 +43,8 @@ function endOfPause(ms) {
 // Answers the error to show for a call that a password and the code in `label` had to prove. A
 // refused code is selected, so that the next one replaces it.
 export function refusalOf(problem, label) {
-  if (problem.subject === "password") return new Failure(t("notYourPassword"));
-  if (problem.subject !== "code") return problem;
+  if (problem.field === "password") return new Failure(t("notYourPassword"));
+  if (problem.field !== "code") return problem;
   label.control.focus();
   label.control.select();
   return new Failure(
