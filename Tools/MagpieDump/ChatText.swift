@@ -111,7 +111,7 @@ final class ChatText {
             let user = (try? queries.user(id)).map {
                 $0.isDeleted ? "deleted" : "@" + ShownName.cleaned($0.username)
             }
-            let title = try? queries.exportHead(of: conversation, for: nil)?.name
+            let title = try? queries.exports.exportHead(of: conversation, for: nil)?.name
             names[id] = user ?? title.map(Self.quoted) ?? ""
         }
         return names[id].flatMap { $0.isEmpty ? nil : $0 }

@@ -111,7 +111,7 @@ final class Copier: @unchecked Sendable {
     /// The file may have come, or been deleted, while it waited.
     private func lookUp(_ blob: BlobID) {
         let isQueued = site.writers.run { [self] in
-            let found = Result { try site.queries.blob(blob) }
+            let found = Result { try site.queries.blobs.blob(blob) }
             site.lane.submit { [self] in
                 switch found {
                 case .success(let record?): probe(record)

@@ -46,10 +46,10 @@ final class KeptFiles: Sendable {
     func review(_ queries: ChatQueries<ClusterRows>) throws {
         let before = state.withLock { $0 }
         var (listed, unjudged) = (before.listed, before.unjudged ?? [])
-        let shown = try queries.shownBlobs()
-        try queries.visitBlobs { record in
+        let shown = try queries.blobs.shownBlobs()
+        try queries.blobs.visitBlobs { record in
             let isShown = shown.contains(record.blob)
-            guard try isShown || queries.fate(record.blob)?.isKept == false else { return }
+            guard try isShown || queries.blobs.fate(record.blob)?.isKept == false else { return }
             let name = blobs.name(of: record) ?? record.name
             unjudged.remove(name)
             if isShown { listed.remove(name) }
@@ -57,7 +57,7 @@ final class KeptFiles: Sendable {
         for hash in unjudged {
             switch BlobName(hash) {
             case .part: continue
-            case .file(let blob): if try queries.fate(blob)?.state == .deleted { continue }
+            case .file(let blob): if try queries.blobs.fate(blob)?.state == .deleted { continue }
             case nil: break
             }
             listed.insert(hash)

@@ -48,7 +48,7 @@ final class Reclaimer: @unchecked Sendable {
         behindBarrier { [self] queries in
             let startMs = site.nowMs
             passCount += 1
-            let verdicts = try queries.verdicts(
+            let verdicts = try queries.blobs.verdicts(
                 unsentMs: site.options.unsentMs, limit: Self.verdictsMax, round: passCount)
             let fetchedMs = Milliseconds((queries.view.remote?.byteCount ?? 0) / Self.bytesPerMs)
             passMs = verdicts.count < Self.verdictsMax ? site.nowMs - startMs + fetchedMs : 0
@@ -66,7 +66,7 @@ final class Reclaimer: @unchecked Sendable {
         -> [Verdict]
     {
         let due = BlobFate.State.due(
-            try queries.innerTimes().map { $0 + site.options.graceMs })
+            try queries.blobs.innerTimes().map { $0 + site.options.graceMs })
         return verdicts.map { blob, fate in
             (blob, fate.state == .due([]) ? BlobFate(step: fate.step, due) : fate)
         }

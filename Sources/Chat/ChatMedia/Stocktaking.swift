@@ -87,7 +87,7 @@ final class Stocktaking: @unchecked Sendable {
     /// A copy is complete. Its file may have been deleted or moved away while it was made.
     func check(copy record: BlobRecord) {
         site.query("checking a copy") { [self] queries in
-            if try queries.fate(record.blob)?.state == .deleted { remove(record) }
+            if try queries.blobs.fate(record.blob)?.state == .deleted { remove(record) }
             noteIfSurplus(record)
         } failed: { [self] in
             compare()
@@ -141,7 +141,7 @@ final class Stocktaking: @unchecked Sendable {
             map.isHolder(node, of: $0.firstSlot) && !queries.isLocal($0.firstSlot)
         }
         for set in own where set.move?.target == node || site.sizes.withLock({ $0 == nil }) {
-            _ = try queries.turn(of: UInt16(queries.shards.shard(of: set.firstSlot)))
+            _ = try queries.feeds.turn(of: UInt16(queries.shards.shard(of: set.firstSlot)))
         }
         try queries.prefetchMedia()
         return queries.view.remote?.silent ?? []
@@ -159,7 +159,7 @@ final class Stocktaking: @unchecked Sendable {
         var sizes = site.cluster.isAlone ? nil : FileSizes()
         var (foreign, shared): ([Surplus.Item], [BlobHash: [BlobID]]) = ([], [:])
         func isOwn(_ blob: BlobID) -> Bool { map.isHolder(site.cluster.node, of: blob.slot) }
-        try queries.visitBlobs(without: silent) { record in
+        try queries.blobs.visitBlobs(without: silent) { record in
             sizes?.note(record)
             if blobs.contains(record.name) { return }
             named.formUnion(record.formerNames)
@@ -175,11 +175,11 @@ final class Stocktaking: @unchecked Sendable {
             switch BlobName(hash) {
             case .file(let blob):
                 if silent.contains(queries.shards.shard(of: blob.slot)) { return }
-                if try queries.blob(blob) != nil {
+                if try queries.blobs.blob(blob) != nil {
                     if !isOwn(blob) { foreign.append((hash, [blob])) }
                     return
                 }
-                let isDone = try released.contains(hash) || queries.fate(blob) != nil
+                let isDone = try released.contains(hash) || queries.blobs.fate(blob) != nil
                 if isDone { drop(hash) } else { unknown.append(hash) }
                 // Its record may have come while the rows were fetched.
                 if queries.view.remote != nil, !isOwn(blob), blobs.contains(hash) {

@@ -95,7 +95,7 @@ final class Surplus: @unchecked Sendable {
         nextNumber &+= 1
         round = Round(number: nextNumber, map: site.cluster.map)
         site.query("looking up surplus copies") { [self, items, nextNumber] queries in
-            try queries.prefetch(items.flatMap(\.blobs), queries.blob)
+            try queries.prefetch(items.flatMap(\.blobs), queries.blobs.blob)
             if let round, round.number == nextNumber { inquire(about: items, in: round, queries) }
         } failed: { [self, items, nextNumber] in
             if round?.number == nextNumber { resting += items }
@@ -111,7 +111,7 @@ final class Surplus: @unchecked Sendable {
             // The next comparison finds whatever is passed over here.
             guard
                 !item.blobs.contains(where: { next.map.isHolder(site.cluster.node, of: $0.slot) }),
-                let records = try? item.blobs.compactMap(queries.blob), !records.isEmpty
+                let records = try? item.blobs.compactMap(queries.blobs.blob), !records.isEmpty
             else { continue }
             next.items.append((item.name, records.map(\.blob)))
             for record in records {

@@ -65,7 +65,7 @@ extension SearchIndexer {
             if let entry = touch.entry, batch.replaced[touch.shard] == nil {
                 take(first, entry)
             } else {
-                try queries.get().visitEntries(of: touch.conversation, first...last, take)
+                try queries.get().search.visitEntries(of: touch.conversation, first...last, take)
             }
         } catch is RemoteError, TreeError.notHeld {
             // The shard was dropped since, as the next batch will tell.
@@ -175,7 +175,7 @@ extension SearchIndexer {
             if let gone = rows.view.remote?.shards.filter({ shard.taken[$0] > 0 }).min() {
                 return shard.drop(gone)
             }
-            let next = try rows.visitEntries(
+            let next = try rows.search.visitEntries(
                 in: shard.slots, from: key, limit: SearchLimits.scanRows
             ) { shard.scan($0, &tokenizer) }
             shard.scanned(upTo: next)

@@ -63,7 +63,7 @@ struct SearchRun {
         let rights = try Self.rights(question, queries, searcher.unlisted, nowNs)
         view.isPartial = !rights.isComplete
         view.isSealedNotSearched = try rights.sights.contains {
-            try queries.isEncrypted($0, for: asker)
+            try queries.encryption.isEncrypted($0, for: asker)
         }
         nowMs = question.nowMs
         names = SearchNames(asker, queries, searcher.names, rights.sights)
@@ -104,13 +104,13 @@ struct SearchRun {
         let asker = question.asker
         guard let conversation = question.query.conversation else {
             let others = try unlisted.all(queries, nowNs: nowNs)
-            var reach = try queries.reach(
+            var reach = try queries.search.reach(
                 of: asker, besides: others.conversations, needsTitles: question.namesConversations)
             if !others.isComplete { reach.isComplete = false }
             return reach
         }
         var reach = Reach()
-        if let readable = try queries.readable(conversation, by: asker) {
+        if let readable = try queries.search.readable(conversation, by: asker) {
             reach.add(readable)
         } else if try queries.changed(conversation, asker: asker) == nil {
             // One in which nothing was said yet has nothing to find, but is there.
@@ -344,7 +344,7 @@ struct SearchRun {
     private func show(_ hit: SearchHit) throws -> SearchHitView? {
         let key = hit.document.key
         let conversation = ConversationID(high: key.conversation.high, low: key.conversation.low)
-        guard let entry = try queries.entry(conversation, key.seq),
+        guard let entry = try queries.search.entry(conversation, key.seq),
             case .message(let message) = entry.body,
             let (document, content) = SearchDocuments.document(entry)
         else { return nil }

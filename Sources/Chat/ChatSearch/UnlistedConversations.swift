@@ -90,7 +90,7 @@ package final class UnlistedConversations: Sendable {
         }
         if known.count > Self.quietMax {
             let old = known.filter { $0.value &+ Self.graceNs < nowNs }.keys.sorted()
-            let done = try old.filter { try !queries.hasFeedWork($0) }
+            let done = try old.filter { try !queries.search.hasFeedWork($0) }
             state.withLock { state in
                 for conversation in done where state.known[conversation] == known[conversation] {
                     state.known[conversation] = nil
@@ -113,7 +113,7 @@ package final class UnlistedConversations: Sendable {
         }
         if !isOurs { return }
         defer { state.withLock { $0.isScanning = false } }
-        let found = try queries.conversationsWithWork(
+        let found = try queries.feeds.conversationsWithWork(
             slots: Slot(rawValue: 0)...Slot(rawValue: UInt16(Slot.count - 1)),
             limit: Self.knownMax)
         state.withLock { state in

@@ -156,7 +156,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
             switchboard.readKey()
         }
         let queries = ChatQueries(store.tree.snapshot())
-        if let level = try? queries.level(of: UInt16(shard)) { note(level) }
+        if let level = try? queries.cluster.level(of: UInt16(shard)) { note(level) }
         touches.noteInstalled(shard, upTo: index)
         workers.media.compare()
         let newest = AppliedEntry(newestOf: shard, in: store)

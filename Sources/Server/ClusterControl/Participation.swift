@@ -54,7 +54,7 @@ package final class Participation: Sendable {
     /// Adopts the newer of the maps in the roster and in the rows, which replaces the configured.
     package func readMap() {
         if let map = roster.firstMap { adopt(map, isStored: true) }
-        if case .success(let map?) = shards.attempt({ try $0.clusterMap() }) {
+        if case .success(let map?) = shards.attempt({ try $0.cluster.clusterMap() }) {
             adopt(map, isStored: true)
         }
         acceptance.tick()

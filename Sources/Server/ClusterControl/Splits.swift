@@ -81,7 +81,7 @@ package final class Splits: Sendable {
                 answer, ServiceError(.conflict, "no shard splits now. \(shard.outage)"))
         }
         shards.read(.all, for: .node, orRefuse: answer) { queries in
-            if let other = try queries.nextSplitStep()?.split {
+            if let other = try queries.cluster.nextSplitStep()?.split {
                 throw ServiceError(
                     .conflict, "shard \(other.parent) is still being split: try again in a moment")
             }
@@ -174,7 +174,7 @@ package final class Splits: Sendable {
 
     private func advance(cutsLeft: Int) {
         shards.read(.any, for: .node, orRefuse: rest) {
-            try $0.nextSplitStep()
+            try $0.cluster.nextSplitStep()
         } then: { [self] next in
             guard let (step, split) = next else { return rest() }
             let propose: @Sendable (Split.Step, Int) -> Void = { [self] step, cutsLeft in

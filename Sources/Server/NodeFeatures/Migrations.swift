@@ -23,7 +23,7 @@ package final class Migrations: Sendable {
     private func indexMentions(of shard: GroupID, after pause: Duration) {
         let again: Answer<Void> = { [self] _ in indexMentions(of: shard, after: .seconds(5)) }
         step(shard, .conversations, after: pause, again) {
-            try $0.nextMentionStep(in: $1)
+            try $0.oldData.nextMentionStep(in: $1)
         } then: { [self] commands in
             if commands.isEmpty { return }
             shards.propose(inTurn: commands, orRefuse: again) { [self] in
@@ -37,7 +37,7 @@ package final class Migrations: Sendable {
             listAccounts(of: shard, from: key, after: .seconds(1))
         }
         step(shard, .accounts, after: pause, again) {
-            try $0.unlistedUsers(slots: $1, from: key)
+            try $0.oldData.unlistedUsers(slots: $1, from: key)
         } then: { [self] found in
             let commands = found.users.map { Command.people(.account($0, .list)) }
             shards.propose(together: commands, orRefuse: again) { [self] _ in

@@ -118,10 +118,10 @@ import Testing
         var other = record
         other.size = 4
         #expect(try world.run(.blob(.registerBlob(other))).code == .conflict)
-        #expect(try world.ask.blob(record.blob) == record)
+        #expect(try world.ask.blobs.blob(record.blob) == record)
         let group = try world.group(Array(users[..<2]))
         try world.workOff()
-        #expect(try !world.ask.mayAttach(users[1], record.blob))
+        #expect(try !world.ask.blobs.mayAttach(users[1], record.blob))
         try world.send(
             "see", by: users[0], to: group, media: [MediaReference(blob: record.blob, name: "a")])
         try world.run(
@@ -129,9 +129,9 @@ import Testing
                 .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
         )
         try world.workOff()
-        #expect(try world.ask.mayAttach(users[0], record.blob))
-        #expect(try world.ask.mayAttach(users[1], record.blob))
-        #expect(try !world.ask.mayAttach(users[2], record.blob), "it was shown below the floor")
-        #expect(try !world.ask.mayAttach(users[3], record.blob))
+        #expect(try world.ask.blobs.mayAttach(users[0], record.blob))
+        #expect(try world.ask.blobs.mayAttach(users[1], record.blob))
+        #expect(try !world.ask.blobs.mayAttach(users[2], record.blob), "it was shown below the floor")
+        #expect(try !world.ask.blobs.mayAttach(users[3], record.blob))
     }
 }

@@ -59,6 +59,15 @@ import Testing
             }
         }
     }
+
+    @Test("An imported message cannot be encrypted")
+    func importedMessage() {
+        var message = Samples.importedMessage
+        message.content.encrypted = [UInt8](repeating: 1, count: 189)
+        let bytes = CommandCodec.encode(
+            .imported(ConversationID(high: 5, low: 6), .messages([message])))
+        #expect(throws: DecodeError.self) { try CommandCodec.decode(bytes) }
+    }
 }
 
 @Suite struct CommandBatchTests {

@@ -21,8 +21,8 @@ import Testing
     private mutating func purge() throws -> Int {
         var steps = 0
         let all = Slot(rawValue: 0)...Slot(rawValue: 0x3FFF)
-        while let id = try world.ask.retained(in: all, after: nil, limit: 1).first {
-            let step = try #require(try world.ask.duePurge(of: id))
+        while let id = try world.ask.retention.retained(in: all, after: nil, limit: 1).first {
+            let step = try #require(try world.ask.retention.duePurge(of: id))
             try #require(try world.run(step.command) == .done)
             steps += 1
         }
@@ -44,14 +44,14 @@ import Testing
         try world.run(
             .conversation(.changeMembers(conversation: group, by: cleo, users: [cleo], role: nil)))
         try world.workOff()
-        let position = try world.ask.feedPosition()
+        let position = try world.ask.feeds.feedPosition()
         #expect(try world.run(.people(.delete(group, by: ann))) == .done)
         #expect(world.told.map(\.audience) == [[ann, bob].sorted()])
         for user in [ann, bob, cleo] {
             #expect(try world.ask.page(of: group, asker: user)?.entries.count == 1)
-            #expect(try world.ask.conversations(of: user).items.isEmpty)
-            #expect(try world.ask.conversations(of: user, haveLeft: true).items.isEmpty)
-            let changed = try world.ask.changes(for: user, since: position).changed
+            #expect(try world.ask.list.conversations(of: user).items.isEmpty)
+            #expect(try world.ask.list.conversations(of: user, haveLeft: true).items.isEmpty)
+            let changed = try world.ask.feeds.changes(for: user, since: position).changed
             #expect(changed.map(\.isDeleted) == [true] && changed.map(\.hasLeft) == [true])
         }
         #expect(try purge() == 2 && !world.holds("canary".utf8))
@@ -62,7 +62,7 @@ import Testing
     @Test mutating func aRepeatedStepBlanksNothingMore() throws {
         for _ in 0..<300 { try world.send("canary", by: bob, to: group) }
         try world.run(.people(.delete(group, by: ann)))
-        let step = try #require(try world.ask.duePurge(of: group))
+        let step = try #require(try world.ask.retention.duePurge(of: group))
         #expect(try world.run(step.command) == .done)
         #expect(try world.run(step.command).code == .conflict)
         #expect(try purge() == 1)
@@ -97,9 +97,9 @@ import Testing
         try world.run(.people(.delete(group, by: ann)))
         #expect(try world.run(.program(.removeWebhook(group, webhook, by: last))).code == .notFound)
         let second = try #require(many.filter { $0 != last }.max())
-        #expect(try world.ask.contacts(of: second, among: [last]).isEmpty)
+        #expect(try world.ask.relations.contacts(of: second, among: [last]).isEmpty)
         #expect(try world.text(group, seq, asker: last) == nil)
-        #expect(try world.ask.readable(group, by: last)?.stretches.contains(seq) != true)
+        #expect(try world.ask.search.readable(group, by: last)?.stretches.contains(seq) != true)
         #expect(try world.ask.members(of: group, asker: last) == nil)
         #expect(
             try world.submit(.send(MessageContent(text: "x")), by: last, in: group).code

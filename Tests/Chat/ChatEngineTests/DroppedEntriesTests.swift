@@ -47,7 +47,7 @@ struct DroppedEntriesTests {
     private mutating func sweep() throws {
         var last: [Command] = []
         for _ in 0..<50 {
-            let due = try world.ask.dueRanges(in: group, received: 0, wallMs: world.nowMs)
+            let due = try world.ask.retention.dueRanges(in: group, received: 0, wallMs: world.nowMs)
             // An old level keeps its tombstones, so the request to drop them never ends.
             if due.isEmpty || world.level < .previous && due.map(\.command) == last { return }
             last = due.map(\.command)
@@ -190,7 +190,7 @@ struct DroppedEntriesTests {
     mutating func deletion() throws {
         try fill(1_000)
         try world.run(.people(.delete(group, by: ann)))
-        while let step = try world.ask.duePurge(of: group) { try world.run(step.command) }
+        while let step = try world.ask.retention.duePurge(of: group) { try world.run(step.command) }
         #expect(rowCount < 120 && !world.holds("canary".utf8))
     }
 }

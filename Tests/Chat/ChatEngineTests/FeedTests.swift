@@ -9,7 +9,7 @@ import Testing
     private func changed(
         _ world: World, for user: UserID, since: FeedPosition
     ) throws -> [ChangedView] {
-        let changes = try world.ask.changes(for: user, since: since)
+        let changes = try world.ask.feeds.changes(for: user, since: since)
         #expect(changes.isComplete)
         return changes.changed
     }
@@ -20,13 +20,13 @@ import Testing
         let group = try world.group(Array(users[..<3]))
         _ = try world.group(Array(users[..<3]), number: 2)
         try world.workOff()
-        let (before, lists) = (try world.ask.feedPosition(), world.rows.keyspaces[4].count)
+        let (before, lists) = (try world.ask.feeds.feedPosition(), world.rows.keyspaces[4].count)
         try world.send("x", by: users[0], to: group)
-        #expect(try world.ask.feedWork(of: group) == nil && world.events.count == 1)
+        #expect(try world.ask.feeds.feedWork(of: group) == nil && world.events.count == 1)
         #expect(world.rows.keyspaces[4].count == lists)
         let found = try changed(world, for: users[1], since: before)
         #expect(found.map(\.conversation) == [group] && found.map(\.unread) == [1])
-        #expect(try changed(world, for: users[1], since: world.ask.feedPosition()).isEmpty)
+        #expect(try changed(world, for: users[1], since: world.ask.feeds.feedPosition()).isEmpty)
         #expect(try changed(world, for: users[4], since: before).isEmpty)
     }
 
@@ -36,7 +36,7 @@ import Testing
             var world = World { $0.smallGroupMembers = smallMax }
             let group = try world.group(Array(users[..<3]))
             try world.workOff()
-            let before = try world.ask.feedPosition()
+            let before = try world.ask.feeds.feedPosition()
             try world.run(.mark(conversation: group, user: users[0], delivered: 3, read: 3))
             let told = try users.filter { try !changed(world, for: $0, since: before).isEmpty }
             #expect(told == Array(users[..<hearing]))
@@ -48,7 +48,7 @@ import Testing
         var world = World()
         world.level = .second
         let group = try world.group(Array(users[..<2]))
-        let early = try world.ask.changes(for: users[1], since: .start)
+        let early = try world.ask.feeds.changes(for: users[1], since: .start)
         #expect(early.changed.isEmpty)
         try world.workOff()
         #expect(
@@ -63,7 +63,7 @@ import Testing
             .conversation(
                 .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
         try world.workOff()
-        let away = try world.ask.feedPosition()
+        let away = try world.ask.feeds.feedPosition()
         try world.run(
             .conversation(
                 .changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member))
@@ -79,7 +79,7 @@ import Testing
         // The user's shard is applied first.
         let touch = FeedTouch(conversation: group, change: 2, head: 3, m: 0, leftSeq: 3)
         try world.run(.feed(.touchFeed(user: users[1], touch: touch)))
-        let early = try world.ask.feedPosition()
+        let early = try world.ask.feeds.feedPosition()
         try world.run(
             .conversation(
                 .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil)))
@@ -91,12 +91,12 @@ import Testing
         var world = World()
         let pair = try world.direct(users[0], users[1])
         try world.workOff()
-        #expect(try world.ask.conversations(ever: users[1]).isEmpty)
+        #expect(try world.ask.exports.conversations(ever: users[1]).isEmpty)
         try world.send("x", by: users[0], to: pair)
         try world.workOff()
         #expect(try changed(world, for: users[1], since: .start).map(\.head) == [1])
         try world.send("y", by: users[0], to: pair)
-        #expect(try world.ask.feedWork(of: pair) == nil)
+        #expect(try world.ask.feeds.feedWork(of: pair) == nil)
     }
 
     @Test("What level 1 wrote is listed until a position of level 2 covers it")
@@ -105,12 +105,12 @@ import Testing
         world.level = .first
         let group = try world.group(Array(users[..<2]))
         try world.workOff()
-        let old = try world.ask.feedPosition()
+        let old = try world.ask.feeds.feedPosition()
         let first = try world.send("x", by: users[0], to: group, cid: 1)
         world.level = .newest
         _ = try world.run([])
         #expect(try changed(world, for: users[1], since: old).map(\.head) == [first.seq])
-        let new = try world.ask.feedPosition()
+        let new = try world.ask.feeds.feedPosition()
         #expect(try changed(world, for: users[1], since: new).isEmpty)
         let second = try world.send("y", by: users[0], to: group, cid: 2)
         #expect(try changed(world, for: users[1], since: new).map(\.head) == [second.seq])
@@ -153,16 +153,16 @@ import Testing
     func clear() throws {
         var world = World()
         let group = try world.group(Array(users[..<2]))
-        let early = try #require(try world.ask.feedWork(of: group))
+        let early = try #require(try world.ask.feeds.feedWork(of: group))
         try world.run(
             .conversation(
                 .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
         )
         try world.run(.feed(.clearWork(conversation: group, work: .feeds, change: early.change)))
-        let late = try #require(try world.ask.feedWork(of: group))
+        let late = try #require(try world.ask.feeds.feedWork(of: group))
         #expect(late.touches.map(\.user) == [users[2]])
         try world.run(.feed(.clearWork(conversation: group, work: .feeds, change: late.change)))
-        #expect(try world.ask.feedWork(of: group) == nil)
+        #expect(try world.ask.feeds.feedWork(of: group) == nil)
     }
 
     @Test("One who left hears of it once, and no more of the conversation")
@@ -170,19 +170,19 @@ import Testing
         var world = World()
         let group = try world.group(Array(users[..<3]))
         try world.workOff()
-        let before = try world.ask.feedPosition()
+        let before = try world.ask.feeds.feedPosition()
         try world.run(
             .conversation(
                 .changeMembers(conversation: group, by: users[0], users: [users[2]], role: nil)))
         try world.send("x", by: users[0], to: group)
         try world.workOff()
-        let after = try world.ask.feedPosition()
+        let after = try world.ask.feeds.feedPosition()
         try world.send("y", by: users[0], to: group)
         #expect(try changed(world, for: users[2], since: after).isEmpty)
         let state = try #require(try changed(world, for: users[2], since: before).first)
         #expect(state.hasLeft && state.head == 4 && state.m == 0)
-        #expect(try world.ask.conversations(of: users[2]).items.isEmpty)
-        #expect(try world.ask.conversations(of: users[0]).items.count == 1)
+        #expect(try world.ask.list.conversations(of: users[2]).items.isEmpty)
+        #expect(try world.ask.list.conversations(of: users[0]).items.count == 1)
     }
 
     @Test("Conversations come newest first in pages, and changes by id in parts")
@@ -197,19 +197,19 @@ import Testing
         var seen: [ConversationID] = []
         var cursor: String?
         repeat {
-            let part = try world.ask.conversations(of: users[0], cursor: cursor, limit: 4)
+            let part = try world.ask.list.conversations(of: users[0], cursor: cursor, limit: 4)
             seen += part.items.map(\.state.conversation)
             cursor = part.cursor
         } while cursor != nil
         #expect(seen == (1...count).reversed().map { Make.conversation(100 + $0) })
-        var parts = [try world.ask.changes(for: users[0], since: .start)]
+        var parts = [try world.ask.feeds.changes(for: users[0], since: .start)]
         while let last = parts.last?.last {
-            parts.append(try world.ask.changes(for: users[0], since: .start, after: last))
+            parts.append(try world.ask.feeds.changes(for: users[0], since: .start, after: last))
         }
         #expect(parts.map(\.isComplete) == [false, false, true])
         #expect(parts.flatMap(\.changed).map(\.conversation) == seen.sorted())
         #expect(throws: ServiceError.self) {
-            try world.ask.conversations(of: users[0], cursor: "!")
+            try world.ask.list.conversations(of: users[0], cursor: "!")
         }
     }
 
@@ -221,14 +221,14 @@ import Testing
         let large = try world.group(users, number: 12)
         try world.workOff()
         let all = Set(users)
-        #expect(try world.ask.contacts(of: users[0], among: all) == [users[0]])
-        #expect(try world.ask.contacts(of: users[3], among: all) == [users[1]])
+        #expect(try world.ask.relations.contacts(of: users[0], among: all) == [users[0]])
+        #expect(try world.ask.relations.contacts(of: users[3], among: all) == [users[1]])
         for (user, place) in [(1, pair), (2, small), (3, small), (4, large)] {
             try world.send("here", by: users[user], to: place)
         }
-        #expect(try world.ask.contacts(of: users[0], among: all) == Set(users[0...1]))
-        #expect(try world.ask.contacts(of: users[3], among: all) == Set(users[1...3]))
-        #expect(try world.ask.contacts(of: users[4], among: all.subtracting([users[4]])).isEmpty)
+        #expect(try world.ask.relations.contacts(of: users[0], among: all) == Set(users[0...1]))
+        #expect(try world.ask.relations.contacts(of: users[3], among: all) == Set(users[1...3]))
+        #expect(try world.ask.relations.contacts(of: users[4], among: all.subtracting([users[4]])).isEmpty)
     }
 
     @Test("Asking for many strangers goes through one's conversations once")
@@ -245,7 +245,7 @@ import Testing
     private func reads(of world: World, strangers: UInt64) throws -> Int {
         let rows = CountedRows(world.rows)
         let asked = Set((0..<strangers).map { Make.user(1_000 + $0) })
-        #expect(try ChatQueries(rows).contacts(of: users[0], among: asked).isEmpty)
+        #expect(try ChatQueries(rows).relations.contacts(of: users[0], among: asked).isEmpty)
         return rows.count
     }
 
@@ -258,11 +258,11 @@ import Testing
         }
         conversations.sort()
         let all = Slot(rawValue: 0)...Slot(rawValue: 0x3FFF)
-        let first = try world.ask.conversationsWithWork(slots: all, limit: 4)
-        let rest = try world.ask.conversationsWithWork(slots: all, after: first.last, limit: 9)
+        let first = try world.ask.feeds.conversationsWithWork(slots: all, limit: 4)
+        let rest = try world.ask.feeds.conversationsWithWork(slots: all, after: first.last, limit: 9)
         #expect(first + rest == conversations)
         let slot = conversations[3].slot
-        let one = try world.ask.conversationsWithWork(slots: slot...slot, limit: 9)
+        let one = try world.ask.feeds.conversationsWithWork(slots: slot...slot, limit: 9)
         #expect(one == conversations.filter { $0.slot == slot })
     }
 }

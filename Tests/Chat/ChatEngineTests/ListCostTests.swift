@@ -16,15 +16,15 @@ import Testing
         let groups = try (1...conversations).map { try world.group([user], number: $0) }
         for group in groups { try world.send("x", by: user, to: group) }
         try world.workOff()
-        _ = try world.ask.conversations(of: user, limit: 5)
-        let position = try world.ask.feedPosition()
+        _ = try world.ask.list.conversations(of: user, limit: 5)
+        let position = try world.ask.feeds.feedPosition()
         try world.send("news", by: user, to: groups[0])
         try world.send("noise", by: stranger, to: world.group([stranger], number: 999))
         let rows = CountedRows(world.rows)
         let ask = ChatQueries(rows, lists: world.lists, shards: ShardMap(only: 3))
-        #expect(try ask.changes(for: user, since: position).changed.count == 1)
-        #expect(try ask.conversations(of: user, limit: 5).items[0].state.conversation == groups[0])
-        #expect(try ask.reach(of: user, besides: []).spans.map(\.conversation) == groups.sorted())
+        #expect(try ask.feeds.changes(for: user, since: position).changed.count == 1)
+        #expect(try ask.list.conversations(of: user, limit: 5).items[0].state.conversation == groups[0])
+        #expect(try ask.search.reach(of: user, besides: []).spans.map(\.conversation) == groups.sorted())
         return rows.count
     }
 }

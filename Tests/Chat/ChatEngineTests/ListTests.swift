@@ -14,7 +14,7 @@ import Testing
             try world.send("hello", by: users[0], to: newer)
             try world.workOff()
             for user in users[..<2] {
-                let listed = try world.ask.conversations(of: user).items.map(\.state.conversation)
+                let listed = try world.ask.list.conversations(of: user).items.map(\.state.conversation)
                 #expect(listed == [newer, older])
             }
         }
@@ -48,10 +48,10 @@ import Testing
         all += try (6...10).map { try world.group(users, number: $0) }
         try world.workOff()
         all += try (11...300).map { try world.group(users, number: $0) }
-        #expect(try world.ask.conversations(ever: users[1]) == all.sorted())
-        var parts = [try world.ask.changes(for: users[1], since: .start)]
+        #expect(try world.ask.exports.conversations(ever: users[1]) == all.sorted())
+        var parts = [try world.ask.feeds.changes(for: users[1], since: .start)]
         while let last = parts.last?.last {
-            parts.append(try world.ask.changes(for: users[1], since: .start, after: last))
+            parts.append(try world.ask.feeds.changes(for: users[1], since: .start, after: last))
         }
         #expect(parts.flatMap(\.changed).map(\.conversation) == all.sorted())
     }

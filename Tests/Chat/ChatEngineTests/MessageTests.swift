@@ -246,7 +246,7 @@ import Testing
         let needle = Array("secret".utf8)
         #expect(!stored.indices.contains { stored[$0...].starts(with: needle) })
         #expect(try world.text(group, other.seq, asker: users[1]) == "fine")
-        #expect(try !world.ask.mayAttach(users[1], item.blob))
+        #expect(try !world.ask.blobs.mayAttach(users[1], item.blob))
     }
 
     @Test("A message is edited so many times and no more, and can still be erased")

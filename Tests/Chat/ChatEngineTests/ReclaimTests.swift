@@ -27,7 +27,7 @@ import Testing
     private mutating func step(afterMs: Milliseconds = 0) throws -> BlobFate.State? {
         world.nowMs += afterMs
         _ = try world.run([])
-        guard var fate = try world.ask.verdicts(unsentMs: 60_000).first?.fate else { return nil }
+        guard var fate = try world.ask.blobs.verdicts(unsentMs: 60_000).first?.fate else { return nil }
         if fate.state == .due([]) { fate.state = .due([world.nowMs + 20_000]) }
         #expect(try world.run(.blob(.setFate(file.blob, fate))) == .done)
         return fate.state
@@ -37,12 +37,12 @@ import Testing
     mutating func unsent() throws {
         #expect(try step(afterMs: 59_999) == nil)
         #expect(try step(afterMs: 1) == .condemned)
-        #expect(try !world.ask.mayAttach(ann, file.blob))
+        #expect(try !world.ask.blobs.mayAttach(ann, file.blob))
         try step()
         #expect(try step(afterMs: 19_999) == nil)
-        #expect(try world.ask.usage(of: ann) == 70)
+        #expect(try world.ask.blobs.usage(of: ann) == 70)
         #expect(try step(afterMs: 1) == .deleted)
-        #expect(try world.ask.blob(file.blob) == nil && world.ask.usage(of: ann) == 0)
+        #expect(try world.ask.blobs.blob(file.blob) == nil && world.ask.blobs.usage(of: ann) == 0)
         #expect(try world.run(.blob(.registerBlob(file))).code == .conflict)
     }
 
@@ -64,15 +64,15 @@ import Testing
         world.nowMs += 60_000
         _ = try world.run([])
         for round in 0..<30 {
-            let verdicts = try world.ask.verdicts(unsentMs: 60_000, limit: 8, round: round)
+            let verdicts = try world.ask.blobs.verdicts(unsentMs: 60_000, limit: 8, round: round)
             #expect(verdicts.count <= 8)
             for (blob, var fate) in verdicts {
                 if fate.state == .due([]) { fate.state = .due([world.nowMs]) }
                 try world.run(.blob(.setFate(blob, fate)))
             }
         }
-        #expect(try blobs.filter { try world.ask.fate($0)?.isKept == true } == Array(blobs[..<30]))
-        #expect(try blobs[30...].allSatisfy { try world.ask.blob($0) == nil })
+        #expect(try blobs.filter { try world.ask.blobs.fate($0)?.isKept == true } == Array(blobs[..<30]))
+        #expect(try blobs[30...].allSatisfy { try world.ask.blobs.blob($0) == nil })
     }
 
     @Test("A group's picture is kept while the group shows it, and no longer")
@@ -108,7 +108,7 @@ import Testing
         #expect(
             try world.run(.blob(.setFate(file.blob, BlobFate(step: 4, .deleted)))).code == .conflict
         )
-        #expect(try step(afterMs: 600_000) == nil && world.ask.usage(of: ann) == 70)
+        #expect(try step(afterMs: 600_000) == nil && world.ask.blobs.usage(of: ann) == 70)
     }
 
     @Test("A file of the first release is taken up, and counts from then on")
@@ -116,9 +116,9 @@ import Testing
         world = World()
         world.level = .first
         try world.run(.blob(.registerBlob(file)))
-        #expect(try world.ask.usage(of: ann) == 0 && world.ask.mayAttach(ann, file.blob))
+        #expect(try world.ask.blobs.usage(of: ann) == 0 && world.ask.blobs.mayAttach(ann, file.blob))
         world.level = .newest
         #expect(try step(afterMs: 600_000) == .kept(sinceMs: world.nowMs))
-        #expect(try world.ask.usage(of: ann) == 70 && step() == nil)
+        #expect(try world.ask.blobs.usage(of: ann) == 70 && step() == nil)
     }
 }

@@ -38,7 +38,7 @@ import Testing
                 parent: map.shard(of: slot), child: map.nextShard, slot: slot,
                 isByKind: slot.rawValue == 0)
             try run(.cluster(.split(.reserve, split)))
-            while let (step, next) = try all.nextSplitStep() {
+            while let (step, next) = try all.cluster.nextSplitStep() {
                 try run(.cluster(.split(step, next)))
             }
         }
@@ -153,7 +153,7 @@ import Testing
 
     @Test("Pages, lists and changes are the same, and their round trips do not grow with them")
     func queries() throws {
-        let (far, user, before) = (try group(in: 1), users[1], try all.feedPosition())
+        let (far, user, before) = (try group(in: 1), users[1], try all.feeds.feedPosition())
         let seqs = try (0..<40).map { _ in try write(.send(text()), in: far) }
         for seq in seqs { try write(.edit(seq, MessageContent(text: "new")), in: far) }
         for anchor in [PageAnchor.newest, .before(20), .after(20), .around(45)] {
@@ -163,14 +163,14 @@ import Testing
         }
         var cursor: String?
         repeat {
-            let list = try ask { try $0.conversations(of: user, cursor: cursor, limit: 20) }
-            #expect(try list == all.conversations(of: user, cursor: cursor, limit: 20))
+            let list = try ask { try $0.list.conversations(of: user, cursor: cursor, limit: 20) }
+            #expect(try list == all.list.conversations(of: user, cursor: cursor, limit: 20))
             #expect((1...8).contains(roundTrips))
             cursor = list.cursor
         } while cursor != nil
         for since in [FeedPosition.start, before] {
-            let changes = try ask { try $0.changes(for: user, since: since) }
-            #expect(try changes == all.changes(for: user, since: since))
+            let changes = try ask { try $0.feeds.changes(for: user, since: since) }
+            #expect(try changes == all.feeds.changes(for: user, since: since))
         }
     }
 
@@ -180,17 +180,17 @@ import Testing
         let (lost, user) = (try group(in: 4), users[1])
         let others = groups.filter { map.shard(of: $0.slot) != 4 }.sorted()
         #expect(throws: RemoteError.silent) { try self.ask { try $0.isMember(user, of: lost) } }
-        #expect(throws: RemoteError.silent) { try self.ask { try $0.conversations(ever: user) } }
-        let list = try ask { try $0.conversations(of: user, limit: 50) }
+        #expect(throws: RemoteError.silent) { try self.ask { try $0.exports.conversations(ever: user) } }
+        let list = try ask { try $0.list.conversations(of: user, limit: 50) }
         #expect(list.isPartial && list.items.map(\.state.conversation).sorted() == others)
-        let changes = try ask { try $0.changes(for: user, since: .start) }
+        let changes = try ask { try $0.feeds.changes(for: user, since: .start) }
         #expect(changes.isPartial && changes.position == .start)
-        let inventory = try ask { try $0.conversationList(of: nil, Listing(limit: 50)) }
+        let inventory = try ask { try $0.inventory.conversationList(of: nil, Listing(limit: 50)) }
         #expect(inventory.partial == true && inventory.conversations.count == others.count)
 
         // The user's own list has heard of none of the groups.
         try run(.people(.account(user, .delete(erasesMessages: false))))
         let (chores, isPartial) = try ask { (try $0.chores.chores(of: user), $0.hasMetSilence) }
-        #expect(isPartial && chores.map(\.terms.partitions.first) == others.map(\.slot))
+        #expect(isPartial && chores.map(\.slot) == others.map(\.slot))
     }
 }

@@ -33,7 +33,7 @@ import Testing
     }
 
     private func isDue(in conversation: ConversationID) throws -> Bool {
-        try !world.ask.dueRanges(in: conversation, received: 0, wallMs: world.nowMs).isEmpty
+        try !world.ask.retention.dueRanges(in: conversation, received: 0, wallMs: world.nowMs).isEmpty
     }
 
     @Test mutating func aStricterPolicyWaitsWhileTheEarlierOneGoesOn() throws {
@@ -46,7 +46,7 @@ import Testing
         try applyToMeta([.delayRetention(policy(minutes: 2), byMs: 10 * Self.minute)])
         try pass(minutes: 29)
         #expect(try isDue(in: old) && !isDue(in: new))
-        #expect(try world.ask.dueRanges(in: new, received: 0, wallMs: .max / 2).isEmpty)
+        #expect(try world.ask.retention.dueRanges(in: new, received: 0, wallMs: .max / 2).isEmpty)
         try pass(minutes: 1)
         #expect(try isDue(in: new))
     }
@@ -86,7 +86,7 @@ import Testing
         ]
         for (choice, code) in tries {
             let change = RetentionChange.chooseUnder(
-                try world.ask.retentionPolicy(), by: bob, choice)
+                try world.ask.retention.retentionPolicy(), by: bob, choice)
             #expect(try world.run(.retention(pair, change)).code == code)
         }
     }
@@ -109,13 +109,13 @@ import Testing
         account.kind = .guest(group, untilMs: world.nowMs + 60 * Self.minute)
         account.admissions = [Admission(group, .invitation(by: nil))]
         try world.run(.people(.admit(Make.account(9), account)))
-        #expect(try !world.ask.isOver(guest, nowMs: .max / 2))
+        #expect(try !world.ask.chores.isOver(guest, nowMs: .max / 2))
         try world.doChores(of: guest)
         world.nowMs += 700 * Self.day
         try pass(minutes: 40)
-        #expect(try !world.ask.isOver(guest, nowMs: world.nowMs))
+        #expect(try !world.ask.chores.isOver(guest, nowMs: world.nowMs))
         try pass(minutes: 1)
-        #expect(try world.ask.isOver(guest, nowMs: world.nowMs))
+        #expect(try world.ask.chores.isOver(guest, nowMs: world.nowMs))
     }
 
     @Test mutating func anInvitationOutlastsAClockThatWasAhead() throws {
@@ -129,6 +129,6 @@ import Testing
         let (first, rightMs) = (try invite(1), world.nowMs)
         world.nowMs += 700 * Self.day
         _ = try invite(2)
-        #expect(try world.ask.validInvitation(first, nowMs: rightMs) != nil)
+        #expect(try world.ask.admission.validInvitation(first, nowMs: rightMs) != nil)
     }
 }

@@ -24,7 +24,7 @@ import Testing
     }
 
     private func due(received: EntrySequence = 0) throws -> [Command] {
-        try world.ask.dueRanges(in: group, received: received, wallMs: world.nowMs).map(\.command)
+        try world.ask.retention.dueRanges(in: group, received: received, wallMs: world.nowMs).map(\.command)
     }
 
     private mutating func sweep(received: EntrySequence = 0) throws {
@@ -77,7 +77,7 @@ import Testing
         try pass(minutes: 2)
         try sweep()
         #expect(!world.holds("canary".utf8))
-        #expect(try world.ask.shownBlobs().isEmpty)
+        #expect(try world.ask.blobs.shownBlobs().isEmpty)
         #expect(try state.state.unread == 1)
         let edit = MessageChange.edit(captioned.seq, MessageContent(text: "still mine"))
         try world.run(.message(in: group, peer: nil, by: Author(user: ann, cid: Make.cid(1)), edit))
@@ -102,7 +102,7 @@ import Testing
     @Test mutating func aRangeIsRefusedBeforeItsTimeAndAfterAnotherChoice() throws {
         try world.send("kept", by: ann, to: group)
         try choose(text: Lifetime(ms: 10 * Self.minute))
-        let early = try world.ask.dueRanges(in: group, received: 0, wallMs: .max / 2)
+        let early = try world.ask.retention.dueRanges(in: group, received: 0, wallMs: .max / 2)
         #expect(try world.run(early.map(\.command)).map(\.code) == [.conflict])
         try pass(minutes: 11)
         let planned = try due()
@@ -115,9 +115,9 @@ import Testing
         try choose(text: Lifetime(endsWhenReceived: true))
         let first = try world.send("first", by: ann, to: group)
         try world.send("second", by: ann, to: group)
-        #expect(try world.ask.readByAll(in: group) == nil)
+        #expect(try world.ask.retention.readByAll(in: group) == nil)
         try world.run(.mark(conversation: group, user: bob, delivered: .max, read: first.seq))
-        try sweep(received: #require(try world.ask.readByAll(in: group)))
+        try sweep(received: #require(try world.ask.retention.readByAll(in: group)))
         #expect(!world.holds("first".utf8) && world.holds("second".utf8))
     }
 
@@ -145,7 +145,7 @@ import Testing
         for (minutes, count) in [(23 * 60, 0), (61, 1)] {
             try pass(minutes: minutes)
             #expect(
-                try world.ask.dueRanges(in: pair, received: 0, wallMs: world.nowMs).count == count)
+                try world.ask.retention.dueRanges(in: pair, received: 0, wallMs: world.nowMs).count == count)
         }
     }
 

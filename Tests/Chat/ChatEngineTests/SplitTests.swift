@@ -37,7 +37,7 @@ import Testing
         }
 
         mutating func step() throws -> Split.Step? {
-            guard let (step, split) = try ask.nextSplitStep() else { return nil }
+            guard let (step, split) = try ask.cluster.nextSplitStep() else { return nil }
             try #require(try run(.cluster(.split(step, split))) == .done)
             return step
         }
@@ -141,8 +141,8 @@ import Testing
                 if step == .moveRows { moves += 1 }
                 positions.append(
                     (
-                        try plain.ask.feedPosition(),
-                        FeedPosition(token: try split.ask.feedPosition().token)
+                        try plain.ask.feeds.feedPosition(),
+                        FeedPosition(token: try split.ask.feeds.feedPosition().token)
                     ))
                 for _ in 0..<30 {
                     let command = Self.command(&random)
@@ -151,17 +151,17 @@ import Testing
                 try #require(try split.tables() == plain.tables())
                 let listing = Listing(limit: 200)
                 #expect(try split.ask.accounts(listing).items == plain.ask.accounts(listing).items)
-                #expect(try split.ask.usage(of: owner) == plain.ask.usage(of: owner))
+                #expect(try split.ask.blobs.usage(of: owner) == plain.ask.blobs.usage(of: owner))
                 #expect(
-                    try split.ask.conversations(of: owner).items
-                        == plain.ask.conversations(of: owner).items)
+                    try split.ask.list.conversations(of: owner).items
+                        == plain.ask.list.conversations(of: owner).items)
                 for (old, new) in positions {
                     #expect(
-                        try split.ask.changes(for: owner, since: new).changed
-                            == plain.ask.changes(for: owner, since: old).changed)
+                        try split.ask.feeds.changes(for: owner, since: new).changed
+                            == plain.ask.feeds.changes(for: owner, since: old).changed)
                 }
             }
-            #expect(try split.ask.misplacedTableRow() == nil)
+            #expect(try split.ask.cluster.misplacedTableRow() == nil)
         }
         #expect(moves > 4)
         #expect(try ShardMap(of: split.rows, presentShards: 4) == split.map)
@@ -178,8 +178,8 @@ import Testing
         #expect(try rows.run(.user(.createAccount(Make.account(2))), in: 1) == .refused(.slotMoved))
         let accounts = ChatQueries(MetaAndShard(rows: rows, shard: 2), shards: rows.map)
         #expect(try accounts.accounts(Listing(query: "ann")).items.count == 1)
-        #expect(try accounts.changedProfiles(since: 0, limit: 1) == [ann])
-        #expect(try accounts.bots(Listing()).items.isEmpty)
+        #expect(try accounts.relations.changedProfiles(since: 0, limit: 1) == [ann])
+        #expect(try accounts.programs.bots(Listing()).items.isEmpty)
         #expect(throws: TreeError.self) { try accounts.groups(Listing(), asker: ann) }
         #expect(throws: TreeError.self) { try accounts.change(of: Make.conversation(1)) }
         #expect(throws: TreeError.self) {
@@ -279,9 +279,9 @@ import Testing
             blob: Make.blob(1), contentHash: [], uploader: Make.user(1), type: "", size: 1)
         try rows.run(.blob(.registerBlob(record)))
         try rows.run(.blob(.setFate(record.blob, BlobFate(step: 2, .due([1])))))
-        #expect(try rows.ask.verdicts(unsentMs: 0).map(\.fate.state) == [.deleted])
+        #expect(try rows.ask.blobs.verdicts(unsentMs: 0).map(\.fate.state) == [.deleted])
         try rows.split(at: 8_000)
-        #expect(try rows.ask.verdicts(unsentMs: 0).map(\.fate.state) == [.due([])])
+        #expect(try rows.ask.blobs.verdicts(unsentMs: 0).map(\.fate.state) == [.due([])])
     }
 
     @Test("The median halves the weight, and there is none beside one huge conversation")

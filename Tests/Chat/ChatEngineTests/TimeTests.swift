@@ -206,7 +206,7 @@ import Testing
         #expect(try world.send("from the future", by: users[0], to: group, cid: 7).isDuplicate)
         let page = try #require(try world.ask.page(of: group, asker: users[1]))
         #expect(page.entries.allSatisfy { $0.atMs <= world.nowMs })
-        let list = try world.ask.conversations(of: users[1]).items
+        let list = try world.ask.list.conversations(of: users[1]).items
         #expect(list.map(\.state.conversation) == [group, quiet])
         #expect(list.allSatisfy { $0.lastAtMs <= world.nowMs })
     }

@@ -53,14 +53,14 @@ import Testing
                             == world.ask.page(of: group, asker: user, anchor: anchor))
                 }
             }
-            #expect(try ask.feedWork(of: group) == world.ask.feedWork(of: group))
+            #expect(try ask.feeds.feedWork(of: group) == world.ask.feeds.feedWork(of: group))
         }
         #expect(
-            try ask.conversations(of: users[1], limit: 3)
-                == world.ask.conversations(of: users[1], limit: 3))
+            try ask.list.conversations(of: users[1], limit: 3)
+                == world.ask.list.conversations(of: users[1], limit: 3))
         #expect(
-            try ask.changes(for: users[1], since: FeedPosition(turns: [30]))
-                == world.ask.changes(for: users[1], since: FeedPosition(turns: [30])))
+            try ask.feeds.changes(for: users[1], since: FeedPosition(turns: [30]))
+                == world.ask.feeds.changes(for: users[1], since: FeedPosition(turns: [30])))
         tree.close()
         scheduler.runUntilIdle()
     }

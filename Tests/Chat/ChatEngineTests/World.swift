@@ -105,8 +105,8 @@ struct World {
     /// Works off all feeds' work, as a leader would.
     mutating func workOff() throws {
         let all = Slot(rawValue: 0)...Slot(rawValue: 0x3FFF)
-        while let conversation = try ask.conversationsWithWork(slots: all, limit: 1).first {
-            let work = try #require(try ask.feedWork(of: conversation))
+        while let conversation = try ask.feeds.conversationsWithWork(slots: all, limit: 1).first {
+            let work = try #require(try ask.feeds.feedWork(of: conversation))
             _ = try run(work.touches.map { .feed(.touchFeed(user: $0.user, touch: $0.touch)) })
             try run(
                 .feed(.clearWork(conversation: conversation, work: .feeds, change: work.change)))

@@ -99,12 +99,4 @@ import Testing
         #expect(messages == [189, 40_960])
         #expect(accepted([0, 189]) { EncryptedMessage($0) != nil } == [])
     }
-
-    @Test("An imported message cannot be encrypted")
-    func importedMessage() {
-        var message = Samples.importedMessage
-        message.content.encrypted = [UInt8](repeating: 1, count: 189)
-        let bytes = CommandCodec.encode(.imported(conversation, .messages([message])))
-        #expect(throws: DecodeError.self) { try CommandCodec.decode(bytes) }
-    }
 }

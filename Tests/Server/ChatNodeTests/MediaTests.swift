@@ -127,7 +127,7 @@ import Testing
             (png, "image/png", 30_000), ([1, 2, 3], "image/png", 0), (png, "text/plain", nil),
         ] as [([UInt8], String, UInt32?)] {
             let view = try world.upload(bytes, type: type, by: ann)
-            let record = world.node?.shards.attempt { try $0.blob(view.blob) }
+            let record = world.node?.shards.attempt { try $0.blobs.blob(view.blob) }
             #expect(try record?.get()?.width == width)
         }
         world.stop()

@@ -78,11 +78,11 @@ import Testing
             world.cutPower(seed: UInt64(index))
             try #require(world.boot(), "operation \(index)")
             let node = try #require(world.node)
-            let usage = try node.shards.attempt { try $0.usage(of: ann.user) }.get()
+            let usage = try node.shards.attempt { try $0.blobs.usage(of: ann.user) }.get()
             var stored: UInt64 = 0
             for name in node.blobs.hashes {
                 guard case .file(let blob)? = BlobName(name),
-                    let record = try node.shards.attempt({ try $0.blob(blob) }).get()
+                    let record = try node.shards.attempt({ try $0.blobs.blob(blob) }).get()
                 else { continue }
                 #expect(try SHA256.hash(node.blobs.bytes(name)) == record.contentHash)
                 stored += record.size

@@ -135,8 +135,8 @@ struct DirectoryCheck {
             for blob in batch.filter({ absent.isSuperset(of: $1) }).keys.sorted() { visit(blob) }
             batch = [:]
         }
-        try queries.visitShownBlobs { blob in
-            batch[blob] = try queries.blob(blob).map { [$0.name] + $0.formerNames }
+        try queries.blobs.visitShownBlobs { blob in
+            batch[blob] = try queries.blobs.blob(blob).map { [$0.name] + $0.formerNames }
             if batch.count == Self.uploadsPerBatch { try checkBatch() }
         }
         try checkBatch()

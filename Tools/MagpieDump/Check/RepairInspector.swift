@@ -132,7 +132,7 @@ struct RepairInspector {
             plan.isFromTables || repair.history.corruption != nil && !repair.history.isFromCopy
         if isGuess || wishes.takesPositionsFromLog {
             let rows = TableRows(plan.tables.map(\.summary), in: tree, places: places)
-            let map = try? rows.queries.clusterMap()
+            let map = try? rows.queries.cluster.clusterMap()
             try requireAllShards(known, coverage ?? [:], map, in: data)
         }
         addPlan(plan, repair, tree)

@@ -21,14 +21,14 @@ struct Exporter {
 
     func exportAll() throws {
         if let reader {
-            for id in try rows.queries.conversations(ever: reader).showingProgress("exporting") {
+            for id in try rows.queries.exports.conversations(ever: reader).showingProgress("exporting") {
                 _ = export(id)
             }
             return
         }
         var last: ConversationID?
         let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
-        while let id = try rows.queries.conversations(in: slots, after: last, limit: 1).first {
+        while let id = try rows.queries.list.conversations(in: slots, after: last, limit: 1).first {
             ProgressLine.show("exporting", Int(id.slot.rawValue), of: Int(UInt16.max))
             _ = export(id)
             last = id
@@ -38,11 +38,11 @@ struct Exporter {
     /// Returns false when there is no such conversation.
     func export(_ id: ConversationID) -> Bool {
         do {
-            guard let head = try rows.queries.exportHead(of: id, for: reader) else { return false }
+            guard let head = try rows.queries.exports.exportHead(of: id, for: reader) else { return false }
             write(head.line)
             var member: UserID?
             repeat {
-                let page = try rows.queries.exportMembers(of: id, for: reader, from: member)
+                let page = try rows.queries.exports.exportMembers(of: id, for: reader, from: member)
                 write(page.lines)
                 member = page.next
             } while member != nil
@@ -59,7 +59,7 @@ struct Exporter {
         var (last, limit): (EntrySequence?, Int) = (0, pageMax)
         while let seq = last {
             do {
-                let page = try queries.exportMessages(of: id, for: reader, after: seq, limit: limit)
+                let page = try queries.exports.exportMessages(of: id, for: reader, after: seq, limit: limit)
                 write(try page.messages.map(line).joined())
                 (last, limit) = (page.last, min(limit * 2, pageMax))
             } catch {
@@ -86,7 +86,7 @@ struct Exporter {
     }
 
     private func line(_ message: ExportedMessage) throws -> String {
-        let line = try rows.queries.exportLine(message)
+        let line = try rows.queries.exports.exportLine(message)
         guard unsure.contains(KeySchema.entry(message.entry.conversation, message.entry.seq)) else {
             return line
         }

@@ -102,9 +102,9 @@ struct KeyLookup {
         var found: Set<ConversationID> = []
         var last: ConversationID?
         while found.count < Self.candidatesMax,
-            let id = try queries.conversations(in: slots, after: last, limit: 1).first
+            let id = try queries.list.conversations(in: slots, after: last, limit: 1).first
         {
-            let name = try queries.exportHead(of: id, for: nil)?.name
+            let name = try queries.exports.exportHead(of: id, for: nil)?.name
             if name?.lowercased() == title.lowercased() { found.insert(id) }
             last = id
         }

@@ -65,7 +65,10 @@ extension RowView {
     }
 }
 
-extension ChatQueries {
+/// The map, key and settings of the cluster, and the progress of splits.
+package struct ClusterQueries<View: RowView>: FeatureQueries {
+    let chat: ChatQueries<View>
+
     /// By which rules a shard goes.
     package func level(of shard: UInt16) throws -> ShardLevel {
         try view.row(.meta, KeySchema.stamp(shard: shard), StampRow.self)?.level ?? .first

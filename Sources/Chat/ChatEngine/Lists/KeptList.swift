@@ -85,12 +85,12 @@ struct KeptList: Sendable {
     }
 }
 
-extension ChatQueries {
+extension ListQueries {
     /// A user's first ``listMax`` local conversations. It reads the list's rows only if
     /// the cache lacks them, or if the user may have joined or left something.
     func currentList(of user: UserID) throws -> KeptList {
         let stamps = try dataShards.map {
-            try (isLocal(UInt32($0)) ? view.row(.meta, KeySchema.stamp(shard: $0)) : nil)
+            try (chat.isLocal(UInt32($0)) ? view.row(.meta, KeySchema.stamp(shard: $0)) : nil)
                 ?? StampRow()
         }
         guard let lists, var kept = lists.list(of: user), kept.parts.count == stamps.count,
@@ -99,7 +99,7 @@ extension ChatQueries {
             return try readList(of: user, stamps)
         }
         var hasSameRows = true
-        for (index, stamp) in stamps.enumerated() where isLocal(shards.dataShards[index]) {
+        for (index, stamp) in stamps.enumerated() where chat.isLocal(shards.dataShards[index]) {
             let turn = kept.parts[index].stamp.turn
             let difference = lists.difference(turn, stamp.turn, in: shards.dataShards[index])
             if difference.mayInclude(user) { hasSameRows = false }
@@ -115,7 +115,7 @@ extension ChatQueries {
         var list = KeptList(
             parts: stamps.map { KeptList.Part(stamp: $0) }, remote: view.remote?.shards)
         let local = list.remote.map(Set(shards.dataShards).subtracting)
-        try narrowed(to: local).scanList(of: user) { conversation, row in
+        try chat.narrowed(to: local).list.scanList(of: user) { conversation, row in
             let item = KeptList.Item(conversation, row)
             list.parts[shards.place(of: conversation.slot)].items.append(item)
             return true

@@ -19,7 +19,7 @@ package struct OfflineRows {
     /// Reads the table of slots from the rows, and finishes any split that has begun.
     package mutating func settleShards() throws {
         shards = try shards.read(in: tree.snapshot())
-        while let (step, split) = try queries.nextSplitStep(), step != .begin {
+        while let (step, split) = try queries.cluster.nextSplitStep(), step != .begin {
             try change(split.parent) { _ = try SplitRules($0).perform(step, of: split) }
             shards = try shards.read(in: tree.snapshot())
         }
@@ -69,7 +69,7 @@ package struct OfflineRows {
     /// How many accounts are signed in on the word of a provider.
     package func grantCount() throws -> Int {
         var count = 0
-        try scanPartitions(.accounts) { if try queries.grant(of: $0) != nil { count += 1 } }
+        try scanPartitions(.accounts) { if try queries.chores.grant(of: $0) != nil { count += 1 } }
         return count
     }
 
@@ -83,7 +83,7 @@ package struct OfflineRows {
     /// Erases what newer rows have erased, and deletes the files that nothing shows then. No entry
     /// tells of it: clients begin anew in a new epoch. Returns the number of messages changed.
     package func enforce(_ erasures: Erasures) throws -> Int {
-        let shown = try queries.shownBlobs()
+        let shown = try queries.blobs.shownBlobs()
         var count = 0
         try scan(.entries) { key, value in
             let stored = try StoredEntry(key: key, value: value)
@@ -99,7 +99,7 @@ package struct OfflineRows {
             if account.isDeleted, account.status == .erased || !erasesMessages { continue }
             try apply(.people(.account(user, .delete(erasesMessages: erasesMessages))))
         }
-        try shown.subtracting(queries.shownBlobs()).sorted().forEach(delete)
+        try shown.subtracting(queries.blobs.shownBlobs()).sorted().forEach(delete)
         return count
     }
 
@@ -113,7 +113,7 @@ package struct OfflineRows {
 
     /// Deletes the record of a file. No send is under way that could still show it.
     package func delete(_ blob: BlobID) throws {
-        let step = try queries.fate(blob)?.step ?? 0
+        let step = try queries.blobs.fate(blob)?.step ?? 0
         try apply(.blob(.setFate(blob, BlobFate(step: step + 1, .deleted))))
     }
 
@@ -164,7 +164,7 @@ package struct OfflineRows {
 
     /// Has the cluster sign with a new key, so that everybody signs in again.
     package func replaceKey(with bytes: [UInt8]) throws {
-        let key = try queries.clusterKey() ?? ClusterKey(number: 0, bytes: [])
+        let key = try queries.cluster.clusterKey() ?? ClusterKey(number: 0, bytes: [])
         try apply(
             .cluster(
                 .setKey(key.next(bytes, signsOut: true, hasSecrets: level().keepsDeviceSecrets))))
@@ -177,7 +177,7 @@ package struct OfflineRows {
 
     /// The options of `placement set` that ``forgetCluster()`` undoes, if data was spread.
     package var spreadOptions: String? {
-        guard let policy = try? queries.clusterMap()?.layout?.policy, policy.spreadsFiles else {
+        guard let policy = try? queries.cluster.clusterMap()?.layout?.policy, policy.spreadsFiles else {
             return nil
         }
         return policy.hasLearners ? "--replicas 3" : "--learners off"
@@ -215,7 +215,7 @@ package struct OfflineRows {
 
     /// Idle shards are raised late, so the level is the highest that any has reached.
     func storedLevel() throws -> ShardLevel {
-        try shards.all.map { try queries.level(of: UInt16($0)) }.max() ?? .first
+        try shards.all.map { try queries.cluster.level(of: UInt16($0)) }.max() ?? .first
     }
 
     /// The level of all changes. Rows of the last release stay at its level, so that it can open
@@ -224,12 +224,12 @@ package struct OfflineRows {
 
     /// Whether a release before the last one has written these rows.
     package func isOld() throws -> Bool {
-        try storedLevel() < .previous && !queries.unraised(among: Array(shards.all)).isEmpty
+        try storedLevel() < .previous && !queries.oldData.unraised(among: Array(shards.all)).isEmpty
     }
 
     /// Has the stamps say by which rules the rows were changed. No log may be replayed after this.
     package func raise() throws {
-        for shard in try queries.unraised(among: Array(shards.all)) {
+        for shard in try queries.oldData.unraised(among: Array(shards.all)) {
             let stamp = try stamp(of: shard)
             try change(shard) { $0.rows.put(.meta, KeySchema.stamp(shard: $0.shard), stamp) }
         }

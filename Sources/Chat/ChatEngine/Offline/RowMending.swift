@@ -145,7 +145,7 @@ package struct RowMending {
             }
         }
         try queries.visitBlobs { record in
-            guard try queries.fate(record.blob) != nil else { return }
+            guard try queries.blobs.fate(record.blob) != nil else { return }
             let key = ShardTable.usage.key(
                 record.uploader.bytes, in: queries.shard(record.blob.slot))
             usage[key, default: 0] &+= record.size

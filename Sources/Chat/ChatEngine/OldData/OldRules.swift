@@ -65,7 +65,7 @@ extension ShardLevel {
     package static let third: ShardLevel = ShardLevel(rawValue: 3)
 }
 
-extension ChatQueries {
+extension OldDataQueries {
     /// Those of some shards whose rows go by old rules. An empty batch raises each.
     package func unraised(among shards: [UInt32], below level: ShardLevel = .previous) throws
         -> [UInt32]

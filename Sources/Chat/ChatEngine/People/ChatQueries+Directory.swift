@@ -29,7 +29,7 @@ extension ChatQueries {
         shown.isUnclaimed = try view.lacksOwner(user)
         var found = AccountView(
             user: shown, account: try account(user), isLastSeenVisible: profile.isLastSeenVisible,
-            mayInvite: try mayInvite(user), devices: try view.devices(user).count)
+            mayInvite: try admission.mayInvite(user), devices: try view.devices(user).count)
         found.hasSecondFactor = try view.secondFactor(user).isOn
         return found
     }
@@ -46,7 +46,7 @@ extension ChatQueries {
         try find(listing, all: .usernames, terms: .userTerms) { (user: UserID) in
             let account = try account(user)
             guard account.status == .active, !account.isGuest,
-                try !standing(of: asker, with: user, names).isBlocked
+                try !relations.standing(of: asker, with: user, names).isBlocked
             else { return nil }
             return try self.user(user, asker: asker, isSought: true)
         }

@@ -39,9 +39,9 @@ extension ChatQueries {
         guard own.isRestricted || user.isUnclaimed && !own.isOperator else { return true }
         let answering = try narrowed(to: nil).narrowedToAnswering()
         guard user.isUnclaimed else {
-            return try shareOne(of: answering.conversations(ever: asker))
+            return try shareOne(of: answering.exports.conversations(ever: asker))
         }
-        let theirs = try answering.conversations(ever: user.id)
+        let theirs = try answering.exports.conversations(ever: user.id)
         if try shareOne(of: theirs) { return true }
         if isSought { return false }
         // An app that wrote into a private chat is a member of nothing.

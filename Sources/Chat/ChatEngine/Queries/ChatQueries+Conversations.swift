@@ -31,16 +31,16 @@ extension ChatQueries {
             role: member.role, state: state,
             lastAtMs: last?.atMs ?? times.shown(head.lastAtMs, of: head.seq),
             isHistoryOpen: member.left == nil && head.openSince != nil, pins: try pins(in: sight))
-        whole.activeAtMs = try activeAtMs(conversation, head, member, times)
+        whole.activeAtMs = try list.activeAtMs(conversation, head, member, times)
         whole.isPastOpen = member.left == nil && head.openSince == 1
         whole.isOpen = member.left == nil && head.isOpen
         whole.isAdminsOnly = member.left == nil && head.isAdminsOnly
         if member.left == nil, head.kind == .group {
             whole.profile = try view.groupProfile(conversation)
         }
-        whole.retention = try retention(of: conversation)
+        whole.retention = try retention.retention(of: conversation)
         if state.isDeleted { whole.retention.expiredSeq = state.head }
-        whole.keyEpoch = try keyEpoch(of: conversation, head, asker: asker, member)
+        whole.keyEpoch = try encryption.keyEpoch(of: conversation, head, asker: asker, member)
         return whole
     }
 

@@ -15,7 +15,7 @@ extension ChatQueries {
         guard let reader = try Reader(asker, in: conversation, view) else { return nil }
         return hasReplies
             ? try page(for: reader, anchor, limit)
-            : try pageWithoutReplies(for: reader, anchor, count: clamp(limit))
+            : try threads.pageWithoutReplies(for: reader, anchor, count: clamp(limit))
     }
 
     /// A page of what a newcomer to an open group would read. Throws if the asker may not join.

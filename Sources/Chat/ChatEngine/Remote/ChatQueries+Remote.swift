@@ -46,7 +46,7 @@ extension ChatQueries {
     func narrowedToAnswering() throws -> Self {
         guard view.remote != nil else { return self }
         let all = shards.owners(of: .conversations)
-        try prefetch(all) { try turn(of: UInt16($0)) }
+        try prefetch(all) { try feeds.turn(of: UInt16($0)) }
         return narrowed(to: Set(all).subtracting(view.remote?.silent ?? []))
     }
 

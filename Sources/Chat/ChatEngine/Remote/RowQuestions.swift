@@ -37,7 +37,7 @@ struct ChangesQuestion: RowQuestion, PortableRecord {
     var ownTurn: Turn
     var known: [ShardTurn]
 
-    func answer(in queries: ChatQueries<some RowView>) throws -> Part { try queries.answer(self) }
+    func answer(in queries: ChatQueries<some RowView>) throws -> Part { try queries.feeds.answer(self) }
 
     static var blank: Self { Self(user: .zero, last: nil, ownTurn: 0, known: []) }
 
@@ -58,7 +58,7 @@ struct ListQuestion: RowQuestion, PortableRecord {
     var haveLeft: Bool
 
     func answer(in queries: ChatQueries<some RowView>) throws -> [ListPlace] {
-        try queries.answer(self)
+        try queries.list.answer(self)
     }
 
     static var blank: Self { Self(user: .zero, cursor: nil, count: 0, haveLeft: false) }
@@ -81,7 +81,7 @@ struct CompanyQuestion: RowQuestion, PortableRecord {
     var unlisted: [ConversationID] = []
 
     func answer(in queries: ChatQueries<some RowView>) throws -> [UserID] {
-        try queries.answer(self).sorted()
+        try queries.relations.answer(self).sorted()
     }
 
     static var blank: Self { Self(user: .zero, others: [], areContacts: false) }
@@ -103,7 +103,7 @@ struct ShownQuestion: RowQuestion, PortableRecord {
     var blob: BlobID
 
     func answer(in queries: ChatQueries<some RowView>) throws -> [ConversationID] {
-        try queries.answer(self)
+        try queries.blobs.answer(self)
     }
 
     static var blank: Self { Self(user: .zero, blob: .zero) }

@@ -59,10 +59,10 @@ extension ShardTable {
     }
 }
 
-extension ChatQueries {
+extension ClusterQueries {
     /// Whether a conversation has changed in a turn that its shard has not taken, for checkers.
     package func isAheadOfShard(_ conversation: ConversationID) throws -> Bool {
-        try view.head(conversation)?.turn ?? 0 > turn(of: shard(conversation.slot))
+        try view.head(conversation)?.turn ?? 0 > chat.feeds.turn(of: chat.shard(conversation.slot))
     }
 
     /// Describes a row of the shard tables that stands in another shard than its slot's, for

@@ -81,7 +81,7 @@ extension ShardMap {
     }
 }
 
-extension ChatQueries {
+extension ClusterQueries {
     /// The split that is reserved or under way, with its next step.
     package func nextSplitStep() throws -> (step: Split.Step, split: Split)? {
         if let split = shards.splits.first(where: { !$0.isFinished }) {

@@ -117,7 +117,7 @@ actor NodeRouter: HTTPCaller {
         if hasChoice, !call.isRepeatable {
             switch await probe(address, patience) {
             case .success(let reply): if let error = reply.trouble { return .troubled(error) }
-            case .failure(let error): return .absent(Self.failure(at: address, error))
+            case .failure(let error): return .absent(ServiceError(failing: address, error))
             }
         }
         let attempt = client(Pool(address: address, isForFiles: call.isTransfer)).begin(call)
@@ -138,7 +138,7 @@ actor NodeRouter: HTTPCaller {
             guard isNetwork, !Task.isCancelled, call.isRepeatable || !attempt.hasLeft else {
                 return .final(.failure(error))
             }
-            let failure = Self.failure(at: address, error)
+            let failure = ServiceError(failing: address, error)
             return attempt.hasLeft && !attempt.isAbandoned ? .troubled(failure) : .absent(failure)
         }
     }
@@ -211,9 +211,11 @@ extension HTTPReply {
     fileprivate var trouble: ServiceError? {
         (502...504).contains(status) ? ProblemCodec.decode(status: status, body) : nil
     }
+}
 
+extension ServiceError {
     /// A failure of the network, with the address at which it happened.
-    private static func failure(at address: ServerAddress, _ error: any Error) -> ServiceError {
-        ServiceError(.unavailable, "\(address): \((error as? ServiceError)?.detail ?? "\(error)")")
+    fileprivate init(failing address: ServerAddress, _ error: any Error) {
+        self.init(.unavailable, "\(address): \((error as? ServiceError)?.detail ?? "\(error)")")
     }
 }

@@ -35,7 +35,7 @@ enum Tus {
                 .starts(with: ["v1", "media", "uploads"]) == true
         else { return request.method }
         guard let method = HTTPRequest.Method(text) else {
-            throw ServiceError.invalid(methodOverride, "must be a method, as PATCH")
+            throw ServiceError.invalid(methodOverride.rawName, "must be a method, as PATCH")
         }
         return method
     }
@@ -45,7 +45,7 @@ enum Tus {
     {
         guard let text = fields[name], text.utf8.allSatisfy({ (0x30...0x39).contains($0) }),
             let number = UInt64(text)
-        else { throw ServiceError.invalid(name, "must be a whole number of bytes") }
+        else { throw ServiceError.invalid(name.rawName, "must be a whole number of bytes") }
         return number
     }
 
@@ -58,7 +58,8 @@ enum Tus {
                 key.utf8.allSatisfy({ (0x21..<0x7F).contains($0) }),
                 let value = Data(base64Encoded: String(words.dropFirst().first ?? ""))
             else {
-                throw ServiceError.invalid(metadata, "must be pairs of a key and a value in Base64")
+                throw ServiceError.invalid(
+                    metadata.rawName, "must be pairs of a key and a value in Base64")
             }
             values[key] = value
         }

@@ -138,7 +138,7 @@ final class FeedWorker: @unchecked Sendable {
 
     private func scan() {
         let found = shards.attempt {
-            try $0.conversationsWithWork(
+            try $0.feeds.conversationsWithWork(
                 slots: Slot(rawValue: 0)...Slot(rawValue: UInt16(Slot.count - 1)),
                 after: scanned, limit: NodeLimits.dirtyConversationsMax / 2)
         }
@@ -154,7 +154,7 @@ final class FeedWorker: @unchecked Sendable {
     }
 
     private func workOff(_ conversation: ConversationID) {
-        let found = shards.attempt { try $0.feedWork(of: conversation) }
+        let found = shards.attempt { try $0.feeds.feedWork(of: conversation) }
         if case .failure = found {
             // The rows cannot be read now: the dirty mark stays, the scan comes back to it.
             mailbox?.putCompletion(.finished(conversation, touches: 0, isDone: false))

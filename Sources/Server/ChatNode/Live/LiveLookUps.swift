@@ -28,7 +28,8 @@ final class LiveLookUps: Sendable {
             shards.live.runCompletion { next(try? rights.get()) }
         }
         shards.readAdmitted(.any, for: .node, bringBack) { [names] in
-            try $0.rights(of: asker, toWatch: users, conversations, names)
+            try PresenceQueries(chat: $0, asker: asker, names: names).rights(
+                toWatch: users, conversations)
         }
     }
 
@@ -62,7 +63,7 @@ final class LiveLookUps: Sendable {
         let look = touches.unlisted.look()
         shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { [shards] queries in
             let unlisted = try look.all(queries, nowNs: shards.clock.monotonicNanoseconds())
-            return try queries.acquaintances(
+            return try queries.relations.acquaintances(
                 of: user, among: Set(online), besides: unlisted.conversations
             ).union([user]).sorted()
         }
@@ -83,9 +84,9 @@ final class LiveLookUps: Sendable {
     ) {
         shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { queries in
             // The client's last node may have had another clock, and newer rows.
-            let changed = try queries.changedProfiles(
+            let changed = try queries.relations.changedProfiles(
                 since: ms - min(ms, NodeLimits.profileSlackMs), limit: NodeLimits.profileScanMax)
-            let known = try queries.acquaintances(of: user, among: Set(changed))
+            let known = try queries.relations.acquaintances(of: user, among: Set(changed))
             return Array(known.sorted().prefix(NodeLimits.profilesMax))
         }
     }

@@ -116,7 +116,7 @@ final class LiveSessions: Feature {
         }
         let isQueued = shards.live.run { [self] in
             shards.read(.all, by: identity, answer) {
-                try $0.changes(for: identity.user, since: position, after: last)
+                try $0.feeds.changes(for: identity.user, since: position, after: last)
             }
         }
         if !isQueued { shards.refuse(answer, .overloaded) }
@@ -145,7 +145,7 @@ final class LiveSessions: Feature {
         let user = identity.user
         shards.read(.all, by: identity, orRefuse: answer) {
             [names] in
-            try $0.visiblePresence(of: users, for: user, names)
+            try PresenceQueries(chat: $0, asker: user, names: names).visible(of: users)
         } then: { [shards, switchboard] visible in
             let isQueued = shards.live.run { switchboard.presence.show(visible, answer: answer) }
             if !isQueued { answer(.failure(.overloaded)) }
@@ -171,7 +171,8 @@ final class LiveSessions: Feature {
                     throw ServiceError.noConversation
                 }
             }
-            return try queries.rights(of: user, toWatch: users, [], names)
+            return try PresenceQueries(chat: queries, asker: user, names: names).rights(
+                toWatch: users, [])
         } then: { [shards, switchboard] rights in
             let isQueued = shards.live.run {
                 let seen = rights.users

@@ -151,7 +151,7 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
 
     /// Adopts the signing key that the rows hold. Any thread may call.
     func readKey() {
-        if case .success(let key?) = rows.attempt({ try $0.clusterKey() }) { adopt(key) }
+        if case .success(let key?) = rows.attempt({ try $0.cluster.clusterKey() }) { adopt(key) }
     }
 
     /// Signs with a newer key from now on, and ends all sockets if it signs everybody out. Any
@@ -175,7 +175,7 @@ extension AppliedEntry {
     /// Where a shard stands. Too low a turn only makes a client's next list of changes longer.
     /// Belongs to the apply lane.
     init(newestOf shard: ShardID, in store: ShardStore) {
-        let turn = try? ChatQueries(store.tree.snapshot()).turn(of: UInt16(shard))
+        let turn = try? ChatQueries(store.tree.snapshot()).feeds.turn(of: UInt16(shard))
         self.init(shard: shard, index: store.position(of: shard)?.index ?? 0, turn: turn ?? 0)
     }
 }

@@ -20,45 +20,48 @@ struct WatchRights: Sendable {
     let isPartial: Bool
 }
 
-extension Queries {
-    func rights(
-        of asker: UserID, toWatch users: [UserID], _ conversations: [ConversationID], _ names: Names
-    ) throws -> WatchRights {
-        try prefetch(conversations) { try isMember(asker, of: $0) }
+/// What a user may know of the presence of others.
+struct PresenceQueries {
+    let chat: Queries
+    let asker: UserID
+    let names: Names
+
+    func rights(toWatch users: [UserID], _ conversations: [ConversationID]) throws -> WatchRights {
+        try chat.prefetch(conversations) { try chat.isMember(asker, of: $0) }
         return WatchRights(
-            users: try visiblePresence(of: users, for: asker, names),
+            users: try visible(of: users),
             foreignConversations: try conversations.filter { id in
-                try unlessSilent { try isMember(asker, of: id) } == false
+                try chat.unlessSilent { try chat.isMember(asker, of: id) } == false
             },
-            isPartial: view.remote?.silent.isEmpty == false)
+            isPartial: chat.view.remote?.silent.isEmpty == false)
     }
 
     /// What the rows say about the presence of users, as far as the asker may see it.
-    func visiblePresence(
-        of users: [UserID], for asker: UserID, _ names: Names
-    ) throws -> [VisiblePresence] {
+    func visible(of users: [UserID]) throws -> [VisiblePresence] {
         var peers: Set = [asker]
         var others: Set<UserID> = []
-        let shown = try Set(users).sorted().filter { try $0 != asker && showsPresence($0) }
-        try prefetch(shown) { try standing(of: asker, with: $0, names) }
+        let shown = try Set(users).sorted().filter { try $0 != asker && chat.showsPresence($0) }
+        try chat.prefetch(shown) { try chat.relations.standing(of: asker, with: $0, names) }
         for user in shown {
             guard
-                let (isFriend, isBlocked) = try unlessSilent({
-                    try standing(of: asker, with: user, names)
+                let (isFriend, isBlocked) = try chat.unlessSilent({
+                    try chat.relations.standing(of: asker, with: user, names)
                 }), !isBlocked
             else { continue }
-            if try isFriend || isContact(user, in: pair(asker, user, names)) {
+            if try isFriend
+                || chat.relations.isContact(user, in: chat.relations.pair(asker, user, names))
+            {
                 peers.insert(user)
             } else {
                 others.insert(user)
             }
         }
-        let known = try contacts(of: asker, among: others)
+        let known = try chat.relations.contacts(of: asker, among: others)
         return try users.map { user in
             let isVisible = peers.contains(user) || known.contains(user)
             return VisiblePresence(
                 user: user, isVisible: isVisible,
-                storedMs: isVisible ? try lastSeen(user, asker: asker) : nil)
+                storedMs: isVisible ? try chat.lastSeen(user, asker: asker) : nil)
         }
     }
 }

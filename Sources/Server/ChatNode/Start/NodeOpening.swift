@@ -241,7 +241,7 @@ struct NodeOpening {
     /// a leader would take it for removed.
     private func requireNobodyMissing(_ found: RecoveredStore, _ formation: Formation) throws {
         if configuration.cluster?.roster?.cluster == formation.cluster { return }
-        if hasPeers, try ChatQueries(found.rows).clusterMap() != nil { return }
+        if hasPeers, try ChatQueries(found.rows).cluster.clusterMap() != nil { return }
         let named = Set(configuration.cluster?.nodes.map(\.number) ?? [])
             .union([directory.superblock.number])
         let founders = Set(formation.founders.map(\.number))

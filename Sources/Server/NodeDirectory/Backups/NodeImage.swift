@@ -78,13 +78,13 @@ final class NodeImage {
 
     /// Whether the cluster spreads its files, and some belong on other nodes only.
     var hasPartOfFiles: Bool {
-        guard let map = try? seed.rows.queries.clusterMap() else { return false }
+        guard let map = try? seed.rows.queries.cluster.clusterMap() else { return false }
         return map.replicaSets.contains { !map.isHolder(superblock.number, of: $0.firstSlot) }
     }
 
     /// The nodes of the cluster, ascending.
     func members() throws -> [NodeNumber] {
-        if let map = try seed.rows.queries.clusterMap() { return map.nodes.map(\.number).sorted() }
+        if let map = try seed.rows.queries.cluster.clusterMap() { return map.nodes.map(\.number).sorted() }
         return replay.members.union(formation.founders.map(\.number)).sorted()
     }
 

@@ -109,7 +109,7 @@ package final class Recovery: @unchecked Sendable {
         guard let image else { return 0 }
         let blobs = try BlobStore.openReadOnly(
             fileSystem: seams.fileSystem, directory: directory + "/blobs")
-        let (records, unknown) = try image.seed.rows.queries.livingBlobs()
+        let (records, unknown) = try image.seed.rows.queries.blobs.livingBlobs()
         return records.count { blobs.name(of: $0) == nil } + unknown.count
     }
 

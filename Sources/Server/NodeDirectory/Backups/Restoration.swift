@@ -184,7 +184,7 @@ package struct Restoration {
             faults.append("the server could not read \(gap) when it made the backup")
             gaps.add(gap.keyspace, from: gap.lower, to: gap.upper)
         }
-        for shard in seed.shards.all where try seed.rows.queries.level(of: UInt16(shard)) > .newest
+        for shard in seed.shards.all where try seed.rows.queries.cluster.level(of: UInt16(shard)) > .newest
         {
             throw StartFailure("a later release of Magpie has made this backup: use that one")
         }
@@ -200,10 +200,10 @@ package struct Restoration {
     private func matchRecords(_ rows: OfflineRows) throws {
         let records = manifest.files + manifest.lacking
         let (queries, kept) = (rows.queries, Set(records.map(\.blob)))
-        for record in records where try queries.blob(record.blob) == nil {
+        for record in records where try queries.blobs.blob(record.blob) == nil {
             try rows.register(record)
         }
-        try queries.visitBlobs { if !kept.contains($0.blob) { try rows.delete($0.blob) } }
+        try queries.blobs.visitBlobs { if !kept.contains($0.blob) { try rows.delete($0.blob) } }
     }
 
     /// Carries over what later copies know, and counts. Returns the highest epoch among them.
@@ -261,7 +261,7 @@ package struct Restoration {
         )
         let queries = seed.rows.queries
         faults += manifest.lacking.map { "file \($0.blob) was lost before the backup" }
-        for file in manifest.files where try queries.blob(file.blob) != nil {
+        for file in manifest.files where try queries.blobs.blob(file.blob) != nil {
             let writer = try blobs.begin()
             defer { writer.abandon() }
             do {

@@ -64,11 +64,11 @@ package final class AccountChanges: Sendable {
         let look = touches.unlisted.look()
         shards.read(.all, for: .node, orRefuse: answer) { [shards] queries -> ([Command], Bool) in
             guard try queries.account(user).isDeleted else {
-                let chores = try queries.chores(of: user, wasOperator: wasOperator)
+                let chores = try queries.chores.chores(of: user, wasOperator: wasOperator)
                 return (chores, queries.hasMetSilence)
             }
             let unlisted = try look.all(queries, nowNs: shards.clock.monotonicNanoseconds())
-            let chores = try queries.chores(
+            let chores = try queries.chores.chores(
                 of: user, besides: unlisted.conversations, wasOperator: wasOperator)
             if chores.isEmpty, !unlisted.isComplete { throw ServiceError.overloaded }
             return (chores, queries.hasMetSilence)
@@ -107,9 +107,9 @@ package final class AccountChanges: Sendable {
         let nowMs = shards.wallMs
         shards.read(.any, for: .node, orRefuse: { (_: Result<Void, _>) in done(nil) }) {
             queries -> ([(UserID, Account, Bool)], [UInt8]?) in
-            let found = try queries.usersWithChores(in: UInt16(shard), nowMs: nowMs, after: last)
+            let found = try queries.chores.usersWithChores(in: UInt16(shard), nowMs: nowMs, after: last)
             let due = try found.users.map {
-                ($0, try queries.account($0), try queries.isOver($0, nowMs: nowMs))
+                ($0, try queries.account($0), try queries.chores.isOver($0, nowMs: nowMs))
             }
             return (due, found.last)
         } then: { [self] due, next in

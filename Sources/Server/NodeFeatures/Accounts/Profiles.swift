@@ -60,7 +60,7 @@ package final class Profiles: Feature {
         let found: [UserView]
         switch call.input {
         case .matching(let listing):
-            try queries.refuseConfined(asker)
+            try queries.relations.refuseConfined(asker)
             return try queries.users(listing, asker: asker, names)
         case .named(let name):
             found = try names.users(name)
@@ -174,7 +174,7 @@ package final class Profiles: Feature {
     ) {
         guard let picture = profile.avatar.flatMap({ BlobID($0) }) else { return next() }
         shards.read(shards.fresh(picture), for: .user(user), orRefuse: answer) { queries in
-            guard try queries.fate(picture)?.isKept == false else { return }
+            guard try queries.blobs.fate(picture)?.isKept == false else { return }
             throw ServiceError(
                 .notFound, field: "avatar", "no blob \(picture); upload the picture again")
         } then: {

@@ -39,7 +39,7 @@ package final class ProviderAccounts: Sendable {
         let device = DeviceID(hash: random.bytes(16))
         shards.read(.all, for: .node, orRefuse: answer) {
             [self] queries -> (UserID, [PeopleCommand]) in
-            if let user = try queries.user(of: subject), try !queries.account(user).isDeleted {
+            if let user = try queries.admission.user(of: subject), try !queries.account(user).isDeleted {
                 return (user, [])
             }
             let name = try freeName(like: request.username, for: subject, queries)
@@ -81,7 +81,7 @@ package final class ProviderAccounts: Sendable {
         {
             [self] _ in
             shards.read(.any, for: .node, orRefuse: afterChange(answer)) {
-                try $0.grant(of: user).map(isUsable) == true
+                try $0.chores.grant(of: user).map(isUsable) == true
             } then: { [self] isKept in
                 if isKept { return next(true) }
                 shards.propose(withGrant, orRefuse: afterChange(answer)) { _ in next(false) }
@@ -113,7 +113,7 @@ package final class ProviderAccounts: Sendable {
         }
         let nowMs = shards.wallMs
         shards.read(.any, for: .node, answer) { queries in
-            try led.flatMap { try queries.dueGrants(in: UInt16($0), nowMs: nowMs) }
+            try led.flatMap { try queries.chores.dueGrants(in: UInt16($0), nowMs: nowMs) }
         }
     }
 
@@ -123,7 +123,7 @@ package final class ProviderAccounts: Sendable {
     ) {
         let all = shards.map.owners(of: .accounts).sorted()
         shards.read(.any, for: .node, answer) { queries in
-            try all.flatMap { try queries.latestGrants(in: UInt16($0), before: ms, limit: 8) }
+            try all.flatMap { try queries.chores.latestGrants(in: UInt16($0), before: ms, limit: 8) }
         }
     }
 
@@ -137,7 +137,7 @@ package final class ProviderAccounts: Sendable {
         let change = AccountChange.renewGrant(claimed, dueMs: due.dueMs)
         shards.propose(.people(.account(user, change)), orRefuse: answer) { [self] _ in
             shards.read(.any, for: .node, answer) {
-                try $0.grant(of: user) == claimed ? claimed : nil
+                try $0.chores.grant(of: user) == claimed ? claimed : nil
             }
         }
     }

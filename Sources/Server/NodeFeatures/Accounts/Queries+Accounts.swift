@@ -18,7 +18,7 @@ extension Queries {
         if let imported = invitation?.terms.account, try self.account(imported).isRestricted {
             return account
         }
-        account.admissions += try defaultGroups().map { Admission($0, .openGroup) }
+        account.admissions += try admission.defaultGroups().map { Admission($0, .openGroup) }
         return account
     }
 
@@ -35,13 +35,13 @@ extension Queries {
     func wholeAccount(_ user: UserID, _ quota: MediaQuota) throws -> AccountView {
         guard var view = try accountView(user) else { throw ServiceError.noUser }
         view.usage = try usage(of: user, under: quota)
-        if view.isOperator { view.openReports = try openReportCount() }
+        if view.isOperator { view.openReports = try reports.openReportCount() }
         return view
     }
 
     /// How much of the quota a user's files take.
     func usage(of user: UserID, under quota: MediaQuota) throws -> Usage {
-        let (bytes, isPartial) = try knownUsage(of: user)
+        let (bytes, isPartial) = try blobs.knownUsage(of: user)
         return Usage(usedBytes: bytes, quotaBytes: quota.limit, isPartial: isPartial)
     }
 }

@@ -94,7 +94,7 @@ package final class Registrations: Feature {
         shards.read(.any, for: network.map(Asker.network) ?? .node, answer) { [shards] queries in
             var state = RegistrationState()
             state.isEmpty = try shards.isCaughtUp && !queries.hasAccounts()
-            state.needsInvitation = try queries.needsInvitation()
+            state.needsInvitation = try queries.admission.needsInvitation()
             return state
         }
     }
@@ -147,10 +147,10 @@ package final class Registrations: Feature {
         // People paste the whole link, too.
         let code = (request.invite ?? "").filter { !$0.isWhitespace }.suffix(36)
         let found = try InvitationID(code).flatMap {
-            try queries.validInvitation($0, for: user, nowMs: shards.wallMs)
+            try queries.admission.validInvitation($0, for: user, nowMs: shards.wallMs)
         }
         guard let invitation = found?.invitation else {
-            let isOpen = try request.isByOperator || !queries.needsInvitation()
+            let isOpen = try request.isByOperator || !queries.admission.needsInvitation()
             if mode == .open, isOpen, !request.isGuest { return nil }
             if !code.isEmpty { throw Self.notInvited }
             throw denied("registration is closed here: ask the operator for an invitation")

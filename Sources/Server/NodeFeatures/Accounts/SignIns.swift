@@ -63,7 +63,7 @@ package final class SignIns: Authenticator, Feature {
         shards.read(shards.fresh(known), for: .network(network), orRefuse: answer) {
             queries -> (UserID, [UInt8]?, SecondFactorSecret?) in
             let user = try known.first { try queries.user($0) != nil } ?? name
-            return (user, try queries.credential(user), try queries.secondFactorSecret(of: user))
+            return (user, try queries.credential(user), try queries.secondFactor.secret(of: user))
         } then: { [self] user, credential, secret in
             passwords.onHashLane(for: .network(network), orRefuse: answer) { [self] in
                 // The try counts before the check, so that tries that wait together count singly.
@@ -228,7 +228,7 @@ package final class SignIns: Authenticator, Feature {
         let asker = identity.isProgram ? Asker.unproven : .device(identity.device)
         shards.read(freshness, for: asker, answer) { [self] queries in
             let isNews = try queries.isUseNews(identity.user, identity.device, nowMs: nowMs)
-            if identity.isProgram, try isNews == nil || queries.botSettings(identity.user) == nil {
+            if identity.isProgram, try isNews == nil || queries.programs.botSettings(identity.user) == nil {
                 throw ServiceError(.unauthenticated, "this is no bot's token, or it was replaced")
             }
             guard let isNews else {
@@ -243,7 +243,7 @@ package final class SignIns: Authenticator, Feature {
             {
                 throw Self.notGood
             }
-            if !isForSetUp, try queries.needsSecondFactor(identity.user) {
+            if !isForSetUp, try queries.secondFactor.isMissing(for: identity.user) {
                 // On a socket, a denied permission would say that the account is closed.
                 let refusal = ServiceError.secondFactorIsRequired
                 throw scope == nil ? refusal.with(code: .unauthenticated) : refusal
@@ -302,7 +302,7 @@ package final class SignIns: Authenticator, Feature {
             var signedIn = SignedIn(
                 user: view, device: device, token: tokens.token(for: identity, secret: secret),
                 expiresAtMs: expiresAtMs)
-            signedIn.needsSecondFactor = try queries.needsSecondFactor(user)
+            signedIn.needsSecondFactor = try queries.secondFactor.isMissing(for: user)
             return signedIn
         }
     }

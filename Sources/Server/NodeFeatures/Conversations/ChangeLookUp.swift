@@ -56,40 +56,40 @@ package final class ChangeLookUp: Sendable {
             guard members.count <= limits.membersPerCall else {
                 throw ServiceError.invalid("members", "at most \(limits.membersPerCall) a call")
             }
-            try queries.refuseConfined(user)
-            try queries.refuseProgram(user)
+            try queries.relations.refuseConfined(user)
+            try queries.programs.refuseProgram(user)
             try queries.prefetch(members) { try requireWelcome(user, adding: $0, queries) }
             for member in members { try requireWelcome(user, adding: member, queries) }
-            return Found(bots: try queries.bots(among: members))
+            return Found(bots: try queries.programs.bots(among: members))
         case .changeMember(let conversation, let member, let role?):
             guard try queries.isMember(user, of: conversation) else {
                 throw ServiceError.noConversation
             }
-            if role != .member { try queries.refuseConfined(member) }
+            if role != .member { try queries.relations.refuseConfined(member) }
             if try queries.isMember(member, of: conversation) {
-                try queries.refuseGuest(member)
+                try queries.relations.refuseGuest(member)
                 // They may have left by the time that the command is applied.
                 if try queries.account(member).program == .webhook {
                     throw ServiceError.webhookOnlyWrites
                 }
-                return Found(bots: try queries.bots(among: [member]))
+                return Found(bots: try queries.programs.bots(among: [member]))
             } else {
                 let isReturn =
                     try role == .member
-                    && queries.formerGroup(ofGuest: member) == conversation
+                    && queries.relations.formerGroup(ofGuest: member) == conversation
                 try requireWelcome(user, adding: member, mayBeGuest: isReturn, queries)
                 return Found(
-                    hasIdentity: try queries.identity(of: member) != nil,
-                    bots: try queries.bots(among: [member]))
+                    hasIdentity: try queries.encryption.identity(of: member) != nil,
+                    bots: try queries.programs.bots(among: [member]))
             }
         case .changeMember(let group, user, nil):
-            return Found(heirs: try queries.heirs(of: user, in: group))
+            return Found(heirs: try queries.deletion.heirs(of: user, in: group))
         case .setGroupProfile(_, let change):
             guard let picture = change.picture else { break }
-            guard try queries.blob(picture)?.uploader == user, try queries.mayAttach(user, picture)
+            guard try queries.blobs.blob(picture)?.uploader == user, try queries.blobs.mayAttach(user, picture)
             else { throw ServiceError(.notFound, field: "avatar", "you have no upload \(picture)") }
             return Found(showsBlobs: true)
-        case .setRetention: return Found(policy: try queries.retentionPolicy())
+        case .setRetention: return Found(policy: try queries.retention.retentionPolicy())
         case .mark, .markPart, .setTitle, .setRule, .changeMember: break
         }
         return Found()
@@ -105,7 +105,7 @@ package final class ChangeLookUp: Sendable {
             found = try pair(user, peer, queries, isFresh: isFresh)
         case .conversation(let conversation):
             if case .erase(let target) = message.change {
-                found.erased = try queries.mediaOfErasure(conversation, target, by: user)
+                found.erased = try queries.blobs.mediaOfErasure(conversation, target, by: user)
             }
         }
         if let content = message.change.content {
@@ -115,7 +115,7 @@ package final class ChangeLookUp: Sendable {
                 if message.conversation == nil, try !queries.isMember(user, of: conversation) {
                     throw ServiceError(.staleKeyEpoch, "this conversation has no key epoch")
                 }
-                found.readers = try queries.readers(of: encrypted, by: user, in: conversation)
+                found.readers = try queries.encryption.readers(of: encrypted, by: user, in: conversation)
             }
             found.media = try attachments.lookUp(
                 content.media, areEncrypted: content.isEncrypted, for: user, queries)
@@ -129,11 +129,11 @@ package final class ChangeLookUp: Sendable {
     private func pair(
         _ user: UserID, _ peer: UserID, _ queries: Queries, isFresh: Bool
     ) throws -> Found {
-        let pair = try queries.pair(user, peer, names)
+        let pair = try queries.relations.pair(user, peer, names)
         if try queries.change(of: pair) != nil { return Found(pair: pair) }
         guard isFresh else { throw ServiceError.noConversation }
-        try queries.requireWelcome(user, at: peer, names, \.writers)
-        return Found(pair: pair, bots: try queries.bots(among: [user, peer]))
+        try queries.relations.requireWelcome(user, at: peer, names, \.writers)
+        return Found(pair: pair, bots: try queries.programs.bots(among: [user, peer]))
     }
 
     /// A call may add many people, so the refusal says who it is.
@@ -141,7 +141,7 @@ package final class ChangeLookUp: Sendable {
         _ user: UserID, adding member: UserID, mayBeGuest: Bool = false, _ queries: Queries
     ) throws {
         do {
-            try queries.requireWelcome(user, at: member, mayBeGuest: mayBeGuest, names, \.adders)
+            try queries.relations.requireWelcome(user, at: member, mayBeGuest: mayBeGuest, names, \.adders)
         } catch let error as ServiceError where error == .unwelcome {
             let name = try queries.user(member)?.username ?? "\(member)"
             throw ServiceError(error.code, "\(name) does not let you add them to groups")

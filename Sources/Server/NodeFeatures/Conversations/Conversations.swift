@@ -17,7 +17,7 @@ package final class Conversations: Feature {
     package func addRoutes(to routes: inout FeatureRoutes) {
         routes.read(ConversationCalls.listConversations) { call, queries in
             let (haveLeft, cursor, limit) = call.input
-            return try queries.conversations(
+            return try queries.list.conversations(
                 of: call.user, cursor: cursor, limit: limit, haveLeft: haveLeft)
         }
         routes.table.on(ConversationCalls.getConversation, reading: .conversation) { [self] in
@@ -83,7 +83,7 @@ package final class Conversations: Feature {
     {
         let ((conversation, change), user) = (call.input, call.user)
         // Apply would refuse the draft too, but by then its text would be in the log.
-        if change.draft?.isEmpty == false, try queries.isEncrypted(conversation) {
+        if change.draft?.isEmpty == false, try queries.encryption.isEncrypted(conversation) {
             let isMember = try queries.isMember(user, of: conversation)
             throw isMember ? ServiceError.onlyEncrypted : ServiceError.noConversation
         }
@@ -148,10 +148,10 @@ package final class Conversations: Feature {
                     try queries.page(
                         of: id, asker: asker, anchor: anchor, limit: limit, hasReplies: false)
                 case .thread(let seq, let anchor):
-                    try queries.thread(seq, in: id, asker: asker, anchor: anchor, limit: limit)
-                case .unreadThreads: try queries.unreadThreads(in: id, asker: asker)
+                    try queries.threads.thread(seq, in: id, asker: asker, anchor: anchor, limit: limit)
+                case .unreadThreads: try queries.threads.unreadThreads(in: id, asker: asker)
                 case .mentions(let anchor, let areUnread):
-                    try queries.mentions(
+                    try queries.mentions.mentions(
                         in: id, asker: asker, anchor: anchor, limit: limit, areUnread: areUnread)
                 }
             guard let page else { throw ServiceError.noConversation }

@@ -26,14 +26,14 @@ package final class Identities: Feature {
     package func addRoutes(to routes: inout FeatureRoutes) {
         routes.table.on(EncryptionCalls.addIdentity, add)
         routes.read(EncryptionCalls.listOwnIdentities, scope: { .slots([]) }) {
-            try $1.identities(of: $0.user)
+            try $1.encryption.identities(of: $0.user)
         }
         routes.read(EncryptionCalls.listIdentities, scope: { .slots($0.map(\.slot)) }) {
             call, queries in
             try queries.prefetch(call.input) { try queries.user($0, asker: call.user) }
             return try call.input.compactMap { user in
                 guard try queries.user(user, asker: call.user) != nil else { return nil }
-                return try queries.identity(of: user).map { UserIdentity(user: user, identity: $0) }
+                return try queries.encryption.identity(of: user).map { UserIdentity(user: user, identity: $0) }
             }
         }
     }
@@ -42,9 +42,9 @@ package final class Identities: Feature {
         let (new, identity, user) = (call.input, call.identity, call.user)
         shards.read(.slots([user.slot]), by: identity, orRefuse: answer) { [self] queries in
             try Self.checkFormat(of: new)
-            guard try queries.isNew(new, of: user) else { return false }
+            guard try queries.encryption.isNew(new, of: user) else { return false }
             guard isOffered || new.version > 1 else { throw Self.encryptionIsOff }
-            try checkRate(try queries.identityTimes(of: user))
+            try checkRate(try queries.encryption.identityTimes(of: user))
             return true
         } then: { [self] isNew in
             guard isNew else { return confirm(new, isNew: false, answer) }

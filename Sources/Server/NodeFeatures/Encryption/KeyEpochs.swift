@@ -28,7 +28,7 @@ package final class KeyEpochs: Feature {
         routes.table.on(EncryptionCalls.shareKeys, reading: .conversation, share)
         routes.read(EncryptionCalls.listKeyEpochs, scope: { .of($0.0) }) { call, queries in
             let (id, after) = call.input
-            return try queries.keyEpochs(
+            return try queries.encryption.keyEpochs(
                 of: id, asker: call.user, after: UInt32(clamping: after ?? 0)
             )
             .or(.noConversation)
@@ -51,11 +51,11 @@ package final class KeyEpochs: Feature {
             guard record.signer.user == user else {
                 throw ServiceError(.conflict, field: "record", "only its signer posts it")
             }
-            guard try isOffered || queries.isEncrypted(conversation) else {
+            guard try isOffered || queries.encryption.isEncrypted(conversation) else {
                 throw Identities.encryptionIsOff
             }
             let hash = SHA256.hash(record.signedBytes)
-            return try queries.isNew(record, hash: hash) ? (record, hash) : nil
+            return try queries.encryption.isNew(record, hash: hash) ? (record, hash) : nil
         } then: { [self] found in
             guard let (record, hash) = found else { return answer(.success(nil)) }
             let command = EncryptionCommand.beginKeyEpoch(record, hash: hash, keys: keyEpoch.keys)
@@ -80,7 +80,7 @@ package final class KeyEpochs: Feature {
                     "keys", "must be 1 to \(SharedKeys.countMax), each of another key epoch")
             }
             try Self.check(wrapped: shared.keys.map(\.key))
-            return try queries.needed(of: shared, in: conversation)
+            return try queries.encryption.needed(of: shared, in: conversation)
         } then: { [self] needed in
             if needed.keys.isEmpty { return answer(.success(())) }
             let command = EncryptionCommand.shareKeys(conversation, by: user, needed)

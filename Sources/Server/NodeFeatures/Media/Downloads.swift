@@ -73,11 +73,11 @@ package final class Downloads: DownloadPort {
         in queries: ChatQueries<some RowView>
     ) throws -> (BlobRecord, name: String?) {
         let none = ServiceError(.notFound, "no such blob")
-        guard let record = try queries.blob(blob), asker == nil || record.uploader == asker else {
+        guard let record = try queries.blobs.blob(blob), asker == nil || record.uploader == asker else {
             throw none
         }
-        let name = try place.map { try queries.name(of: record, at: $0) }
-        guard try name.map({ $0 != nil }) ?? queries.mayLoad(asker, blob) else { throw none }
+        let name = try place.map { try queries.blobs.name(of: record, at: $0) }
+        guard try name.map({ $0 != nil }) ?? queries.blobs.mayLoad(asker, blob) else { throw none }
         guard media.mayHave(record) else { throw MediaKeeper.damaged }
         return (record, name ?? nil)
     }

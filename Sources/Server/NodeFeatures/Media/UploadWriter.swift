@@ -91,7 +91,7 @@ package final class UploadWriter: Sendable {
             guard case .guest(let group, _) = kind else { return next(false) }
             let checked: Answer<Void> = unlessRefused(answer) { next(true) }
             shards.read(shards.fresh(group), for: .node, checked) { queries in
-                guard try queries.formerGroup(ofGuest: user) != nil else { return }
+                guard try queries.relations.formerGroup(ofGuest: user) != nil else { return }
                 throw ServiceError(
                     .permissionDenied, "a guest uploads only while they are in their group")
             }
@@ -106,7 +106,7 @@ package final class UploadWriter: Sendable {
         if quota.limit == nil { return next(.init(quota, for: user, storedBytes: 0)) }
         shards.read(.all, by: identity, orRefuse: answer) { queries in
             let reservation = MediaQuota.Reservation(
-                quota, for: user, storedBytes: try queries.usage(of: user))
+                quota, for: user, storedBytes: try queries.blobs.usage(of: user))
             try reservation.grow(to: size)
             return reservation
         } then: {
@@ -146,8 +146,8 @@ package final class UploadWriter: Sendable {
     ) {
         if quota.limit == nil { return next() }
         shards.read(.all, for: .node, orRefuse: answer) { [quota] queries in
-            guard try queries.blob(record.blob) == nil else { return }
-            try quota.check(record.size, beside: queries.usage(of: record.uploader))
+            guard try queries.blobs.blob(record.blob) == nil else { return }
+            try quota.check(record.size, beside: queries.blobs.usage(of: record.uploader))
         } then: {
             next()
         }

@@ -103,8 +103,8 @@ package final class Uploads: UploadsPort {
         // The list is read before the rows: an upload leaves it only once it is in them.
         let (user, upload) = (identity.user, resumables[blob])
         shards.read(.slots([blob.slot]), by: identity, orRefuse: answer) { queries in
-            guard let record = try queries.blob(blob) else { return BlobRecord?.none }
-            guard record.uploader == user, try queries.mayLoad(user, blob) else {
+            guard let record = try queries.blobs.blob(blob) else { return BlobRecord?.none }
+            guard record.uploader == user, try queries.blobs.mayLoad(user, blob) else {
                 throw ResumableUpload.unknown
             }
             return record
@@ -127,7 +127,7 @@ package final class Uploads: UploadsPort {
             try uploads.filter { upload in
                 // An end too far ahead was set by a wrong clock.
                 try !(nowMs...nowMs + 2 * lifeMs).contains(upload.terms.expiresAtMs)
-                    || queries.blob(upload.blob) != nil || queries.fate(upload.blob) != nil
+                    || queries.blobs.blob(upload.blob) != nil || queries.blobs.fate(upload.blob) != nil
             }
         } then: { over in
             for upload in over { upload.cancel { _ in } }

@@ -30,14 +30,14 @@ package struct Invitations: Feature {
         routes.read(Calls.listInvites) { call, queries in
             let ((group, listing), nowMs) = (call.input, shards.wallMs)
             if let group {
-                return try queries.invitations(to: group, for: call.user, listing, nowMs: nowMs)
+                return try queries.admission.invitations(to: group, for: call.user, listing, nowMs: nowMs)
             }
             if call.identity.isProgram { throw ServiceError.onlyPeople }
-            return try queries.invitations(by: call.user, listing, nowMs: nowMs)
+            return try queries.admission.invitations(by: call.user, listing, nowMs: nowMs)
         }
         routes.table.on(Calls.getInvite, showToStranger)
         routes.plan(Calls.deleteInvite, onlyPeople: true) {
-            try revoke($1.invitation($0.input, revocableBy: $0.user))
+            try revoke($1.admission.invitation($0.input, revocableBy: $0.user))
         }
         routes.plan(Calls.acceptInvite, onlyPeople: true, limit: quotas.messageRefusal, accept)
         routes.plan(Calls.inviteFirstAccount) { call, queries in
@@ -51,9 +51,9 @@ package struct Invitations: Feature {
         }
         routes.plan(Calls.listAllInvites, listAll)
         routes.read(Calls.showInvite) {
-            try $1.invitationView($1.invitation($0.input).or(Self.unknown))
+            try $1.admission.invitationView($1.admission.invitation($0.input).or(Self.unknown))
         }
-        routes.plan(Calls.revokeInvite) { try revoke($1.invitation($0.input)) }
+        routes.plan(Calls.revokeInvite) { try revoke($1.admission.invitation($0.input)) }
     }
 
     private func invite(_ wanted: Invitation.Terms, by maker: Identity?, _ queries: Queries) throws
@@ -67,8 +67,8 @@ package struct Invitations: Feature {
         }
         let invitation = Invitation(
             id: InvitationID(hash: random.bytes(16)), maker: maker?.user,
-            key: try queries.clusterKey()?.number ?? 0, terms: terms)
-        let view = try queries.vet(invitation)
+            key: try queries.cluster.clusterKey()?.number ?? 0, terms: terms)
+        let view = try queries.admission.vet(invitation)
         return .change([.server(.invite(invitation))]) { queries in
             // A request that was under way must not outlast the sign-out that revoked the others.
             if let maker, try queries.device(maker.user, maker.device) == nil {
@@ -103,8 +103,9 @@ package struct Invitations: Feature {
     ) {
         let nowMs = shards.wallMs
         shards.read(.all, for: .network(call.network), answer) { queries in
-            var view = try queries.validInvitation(call.input, nowMs: nowMs).or(.invitationOver)
-            view.group = try view.invitation.terms.conversation.map(queries.preview)
+            var view = try queries.admission.validInvitation(call.input, nowMs: nowMs).or(
+                .invitationOver)
+            view.group = try view.invitation.terms.conversation.map(queries.admission.preview)
             return view
         }
     }
@@ -113,7 +114,7 @@ package struct Invitations: Feature {
     private func listAll(_ call: Call<Listing>, _ queries: Queries) throws
         -> Plan<ListView<InvitationView>>
     {
-        let list = try queries.invitations(by: nil, call.input, nowMs: shards.wallMs)
+        let list = try queries.admission.invitations(by: nil, call.input, nowMs: shards.wallMs)
         guard let asker = call.asker?.user, shards.level.tracesSecrets else { return .answer(list) }
         let unseen = list.items.map(\.invitation)
             .filter { $0.maker != asker && !$0.seenBy.contains(asker) }.map(\.id)
@@ -131,10 +132,10 @@ package struct Invitations: Feature {
         -> Plan<ConversationView>
     {
         let (id, user) = (call.input, call.user)
-        guard let inviter = try queries.inviter(of: user, by: id, nowMs: shards.wallMs) else {
+        guard let inviter = try queries.admission.inviter(of: user, by: id, nowMs: shards.wallMs) else {
             return try accept(toGroup: id, by: user, queries)
         }
-        let pair = try queries.pair(user, inviter, names)
+        let pair = try queries.relations.pair(user, inviter, names)
         let sides = try queries.change(of: pair) == nil ? [(inviter, user), (user, inviter)] : []
         // The conversation comes last, because it says that all was done.
         let commands =
@@ -155,7 +156,7 @@ package struct Invitations: Feature {
         -> Plan<ConversationView>
     {
         let nowMs = shards.wallMs
-        guard let view = try queries.validInvitation(id, for: user, nowMs: nowMs) else {
+        guard let view = try queries.admission.validInvitation(id, for: user, nowMs: nowMs) else {
             throw ServiceError.invitationOver
         }
         guard let admission = view.invitation.admission else {
@@ -178,11 +179,11 @@ package struct Invitations: Feature {
     ) throws -> Plan<ConversationView> {
         var commands: [PeopleCommand] = []
         if try !queries.isMember(user, of: admission.conversation) {
-            try queries.refuseConfined(user)
-            try queries.check(admission, of: user)
+            try queries.relations.refuseConfined(user)
+            try queries.admission.check(admission, of: user)
             commands = first + [.join(user, admission, isGuest: false)]
         }
-        return .change(commands, bots: try queries.bots(among: [user])) { queries in
+        return .change(commands, bots: try queries.programs.bots(among: [user])) { queries in
             guard let view = try queries.conversation(admission.conversation, asker: user) else {
                 throw ServiceError(.notFound, "no such group")
             }

@@ -22,8 +22,8 @@ package struct Moderation: Feature {
     /// Handles ``ModerationCalls``.
     package func addRoutes(to routes: inout FeatureRoutes) {
         routes.plan(ModerationCalls.createReport, limit: quotas.reportRefusal, file)
-        routes.read(ModerationCalls.listReports) { try $1.reports($0.input) }
-        routes.read(ModerationCalls.showReport) { try $1.reportView($0.input).or(Self.noReport) }
+        routes.read(ModerationCalls.listReports) { try $1.reports.reports($0.input) }
+        routes.read(ModerationCalls.showReport) { try $1.reports.reportView($0.input).or(Self.noReport) }
         routes.plan(ModerationCalls.closeReport) { call, _ in
             .change([.server(.closeReport(call.input))])
         }
@@ -37,19 +37,19 @@ package struct Moderation: Feature {
         guard try queries.user(report.user, asker: report.reporter) != nil else {
             throw ServiceError.noUser
         }
-        report.copy = try queries.copy(for: report)
+        report.copy = try queries.reports.copy(for: report)
         let id = ReportID(high: shards.wallMs, low: random.word())
         return .change([.server(.report(id, report))])
     }
 
     /// The uploader's links end first: after the erasure, a crash would leave them valid.
     private func eraseReported(_ call: Call<ReportID>, _ queries: Queries) throws -> Plan<Void> {
-        let report = try queries.report(call.input).or(Self.noReport)
+        let report = try queries.reports.report(call.input).or(Self.noReport)
         guard let conversation = report.conversation else {
             throw ServiceError(.conflict, "this report is about a person, not a message")
         }
         let commands =
-            try queries.uploads(for: report).map { Command.blob(.retireBlob($0)) }
+            try queries.reports.uploads(for: report).map { Command.blob(.retireBlob($0)) }
             + [.people(.eraseReported(conversation, report.seq, of: report.user))]
         return .run { answer in
             shards.propose(inTurn: commands, orRefuse: answer) { answer(.success(())) }

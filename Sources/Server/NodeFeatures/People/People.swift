@@ -17,8 +17,8 @@ package struct People: Feature {
 
     /// Handles ``PeopleCalls``.
     package func addRoutes(to routes: inout FeatureRoutes) {
-        routes.read(PeopleCalls.listFriends) { try $1.friends(of: $0.user, $0.input) }
-        routes.read(PeopleCalls.listBlocks) { try $1.blocks(of: $0.user, $0.input) }
+        routes.read(PeopleCalls.listFriends) { try $1.relations.friends(of: $0.user, $0.input) }
+        routes.read(PeopleCalls.listBlocks) { try $1.relations.blocks(of: $0.user, $0.input) }
         routes.plan(PeopleCalls.addFriend, limit: quotas.messageRefusal) {
             try relate($0, .friend(true), $1)
         }
@@ -28,17 +28,17 @@ package struct People: Feature {
         routes.plan(PeopleCalls.addBlock) { try relate($0, .block(true), $1) }
         routes.plan(PeopleCalls.removeBlock) { try relate($0, .block(false), $1) }
         routes.read(PeopleCalls.listOpenGroups) { call, queries in
-            try queries.refuseConfined(call.user)
+            try queries.relations.refuseConfined(call.user)
             return try queries.groups(call.input, asker: call.user)
         }
         routes.read(PeopleCalls.getOpenGroup) { call, queries in
-            try queries.refuseConfined(call.user)
+            try queries.relations.refuseConfined(call.user)
             return try queries.group(call.input, asker: call.user)
                 .or(ServiceError(.notFound, "no such group"))
         }
         routes.read(PeopleCalls.listOpenEntries) { call, queries in
             let (group, anchor, limit) = call.input
-            try queries.refuseConfined(call.user)
+            try queries.relations.refuseConfined(call.user)
             return try queries.visit(group, asker: call.user, anchor: anchor, limit: limit)
                 .cut(toBytes: Limits.pageBytesMax, anchor: anchor)
         }
@@ -53,14 +53,14 @@ package struct People: Feature {
         let (user, peer) = (call.user, call.input)
         guard try queries.user(peer, asker: user) != nil else { throw ServiceError.noUser }
         if change == .friend(true) {
-            try queries.requireWelcome(user, at: peer, names) { _ in .everyone }
-            try queries.refuseConfined(peer)
+            try queries.relations.requireWelcome(user, at: peer, names) { _ in .everyone }
+            try queries.relations.refuseConfined(peer)
         }
-        let pair = try queries.pair(user, peer, names)
+        let pair = try queries.relations.pair(user, peer, names)
         var commands = [PeopleCommand.relate(pair: pair, by: user, peer: peer, change)]
         // A conversation that a friend began has not needed the other's setting so far.
         for (one, other) in [(user, peer), (peer, user)] {
-            if let copy = try queries.chore(of: one, ifUnansweredIn: pair, with: other) {
+            if let copy = try queries.chores.chore(of: one, ifUnansweredIn: pair, with: other) {
                 commands.insert(copy, at: 0)
             }
         }

@@ -18,6 +18,6 @@ package struct ReportCopies: Sendable {
                 if case .success(.done) = $0 { expire() }
             }
         }
-        shards.onUpkeepLane(.any, found) { try $0.hasDueReportCopies() }
+        shards.onUpkeepLane(.any, found) { try $0.reports.hasDueReportCopies() }
     }
 }

@@ -26,16 +26,16 @@ package final class BotCalls: BotPort {
         shards.read(.all, by: bot, answer) { [names] queries in
             let found: BotChannel? =
                 switch name {
-                case .conversation(let id): try queries.channel(id, of: bot.user)
-                case .user(let peer): try queries.channel(with: peer, of: bot.user, names)
+                case .conversation(let id): try queries.bots.channel(id, of: bot.user)
+                case .user(let peer): try queries.bots.channel(with: peer, of: bot.user, names)
                 case .username(let name):
-                    try queries.person(.username(name), asker: bot.user, names).map {
-                        try queries.channel(with: $0.id, of: bot.user, names)
+                    try queries.bots.person(.username(name), asker: bot.user, names).map {
+                        try queries.bots.channel(with: $0.id, of: bot.user, names)
                     }
-                case .group(let name): try queries.group(named: name, of: bot.user)
+                case .group(let name): try queries.bots.group(named: name, of: bot.user)
                 }
             guard let found else { throw Self.noChannel }
-            return try queries.described(found)
+            return try queries.bots.described(found)
         }
     }
 
@@ -43,7 +43,7 @@ package final class BotCalls: BotPort {
         _ kinds: Set<BotChannel.Kind>, _ listing: Listing, for bot: Identity,
         answer: @escaping Answer<ListView<BotChannel>>
     ) {
-        shards.read(.all, by: bot, answer) { try $0.channels(of: bot.user, kinds: kinds, listing) }
+        shards.read(.all, by: bot, answer) { try $0.bots.channels(of: bot.user, kinds: kinds, listing) }
     }
 
     func history(
@@ -51,7 +51,7 @@ package final class BotCalls: BotPort {
         answer: @escaping Answer<HistoryPage>
     ) {
         shards.read(.all, by: bot, answer) { queries in
-            guard let page = try queries.history(of: conversation, request, bot: bot.user) else {
+            guard let page = try queries.bots.history(of: conversation, request, bot: bot.user) else {
                 throw Self.noChannel
             }
             return page
@@ -66,7 +66,7 @@ package final class BotCalls: BotPort {
             if case .conversation(let id) = target, try !queries.isMember(program.user, of: id) {
                 throw Self.noChannel
             }
-            return try queries.people(
+            return try queries.bots.people(
                 wanted, andEverybody: andEverybody, at: target, asker: program.user, names)
         }
     }
@@ -77,8 +77,8 @@ package final class BotCalls: BotPort {
     ) {
         shards.read(.all, by: program, answer) { queries in
             guard
-                let found = try queries.stamps(of: stamp.seq, in: conversation, for: program.user),
-                try queries.isNamed(found.message, by: stamp, in: conversation)
+                let found = try queries.bots.stamps(of: stamp.seq, in: conversation, for: program.user),
+                try queries.bots.isNamed(found.message, by: stamp, in: conversation)
             else { return nil }
             return ReplyPlace(root: found.root)
         }

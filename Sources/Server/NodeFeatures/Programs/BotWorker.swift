@@ -126,7 +126,7 @@ final class BotWorker: @unchecked Sendable {
     /// Ends a socket that is no longer the bot's way.
     private func checkSocket(of bot: UserID, _ queries: Queries) throws {
         guard let ticket = served[bot]?.socket?.ticket else { return }
-        guard let settings = try queries.botSettings(bot),
+        guard let settings = try queries.programs.botSettings(bot),
             try queries.device(bot, ticket.bot.device) != nil, permits.isOfPresentKey(ticket.bot)
         else { return dismiss(bot, because: "the bot's token has ended") }
         if settings.eventsURL != nil { return dismiss(bot, because: "the bot has an eventsUrl") }
@@ -165,7 +165,7 @@ final class BotWorker: @unchecked Sendable {
         for bot in notes.accounts.union(notes.needsSweep ? Array(served.keys) : []).sorted() {
             try checkSocket(of: bot, queries)
             served[bot]?.queue.resumeAll()
-            if try queries.botSettings(bot) != nil { sweeps.begin(bot) }
+            if try queries.programs.botSettings(bot) != nil { sweeps.begin(bot) }
         }
         for seat in notes.seats.sorted() { try enqueue(seat, queries) }
         for (seat, seq) in notes.commands { watch(seq, at: seat) }
@@ -177,7 +177,7 @@ final class BotWorker: @unchecked Sendable {
         let hasSocket = bot.flatMap { served[$0]?.socket } != nil
         shards.read(on: lane) { [shards] in
             try $0.narrowed(to: hasSocket ? nil : Set($0.shards.dataShards.filter(shards.leads)))
-                .seatsWithNews(of: bot, after: place, limit: Self.sweepPage)
+                .bots.seatsWithNews(of: bot, after: place, limit: Self.sweepPage)
         } then: { [self] result in
             let mustRest: Bool
             switch result {
@@ -194,7 +194,7 @@ final class BotWorker: @unchecked Sendable {
 
     private func enqueue(_ seat: BotSeat, _ queries: Queries) throws {
         if served[seat.bot]?.socket == nil {
-            guard leads(seat), try queries.botSettings(seat.bot)?.eventsURL != nil else { return }
+            guard leads(seat), try queries.programs.botSettings(seat.bot)?.eventsURL != nil else { return }
             served[seat.bot] = served[seat.bot] ?? Served()
         }
         served[seat.bot]?.queue.note(seat.conversation)
@@ -212,7 +212,7 @@ final class BotWorker: @unchecked Sendable {
             watchedCount -= 1
             guard leads(seat),
                 case .success(let command?) = shards.attempt({
-                    try $0.undeliveredCommand(seq, at: seat)
+                    try $0.bots.undeliveredCommand(seq, at: seat)
                 })
             else { return }
             replies.noteUnanswered(command, by: seat.bot)
@@ -234,7 +234,7 @@ final class BotWorker: @unchecked Sendable {
             own.isReading = true
             let limit = own.socket == nil ? 1 : own.room / seats.count
             shards.read(on: lane) { [shards, seats] in
-                try $0.news(at: seats, limit: limit, nowMs: shards.wallMs)
+                try $0.bots.news(at: seats, limit: limit, nowMs: shards.wallMs)
             } then: { [self, seats = seats.map(\.seat)] result in
                 own.isReading = false
                 switch result {
@@ -316,7 +316,7 @@ final class BotWorker: @unchecked Sendable {
     }
 
     private func post(_ parts: [Part], to bot: UserID, _ own: Served, _ queries: Queries) throws {
-        guard let endpoint = try queries.endpoint(of: bot, names),
+        guard let endpoint = try BotEndpoint(of: bot, queries, names),
             let device = try queries.devices(bot).first?.id
         else { return served[bot] = nil }
         let identity = Identity(program: bot, device: device, nowMs: shards.wallMs)

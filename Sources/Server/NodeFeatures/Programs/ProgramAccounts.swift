@@ -34,19 +34,19 @@ package final class ProgramAccounts: Feature {
         routes.plan(Calls.createWebhook, onlyPeople: true, limit: quotas.newWebhookRefusal) {
             [self] call, queries in
             let (group, name) = call.input
-            try queries.checkWebhookAccess(group, by: call.user)
+            try queries.programs.checkWebhookAccess(group, by: call.user)
             return try addWebhook(named: name, to: group, by: call.user, queries)
         }
         routes.plan(Calls.listWebhooks, onlyPeople: true) { call, queries in
-            try queries.checkWebhookAccess(call.input, by: call.user)
-            return .answer(ListView(items: try queries.webhooks(in: call.input), cursor: nil))
+            try queries.programs.checkWebhookAccess(call.input, by: call.user)
+            return .answer(ListView(items: try queries.programs.webhooks(in: call.input), cursor: nil))
         }
         routes.plan(Calls.revokeWebhook, onlyPeople: true) { [self] call, _ in
             let (group, webhook) = call.input
             return change(.removeWebhook(group, webhook, by: call.user))
         }
         routes.read(Calls.listBots) { call, queries in
-            let found = try queries.programs(in: call.input, asker: call.user)
+            let found = try queries.programs.programs(in: call.input, asker: call.user)
             return ListView(items: try found.or(.noConversation), cursor: nil)
         }
         addOperatorRoutes(to: &routes)
@@ -56,10 +56,10 @@ package final class ProgramAccounts: Feature {
         routes.plan(Calls.adminCreateWebhook) { [self] in
             try addWebhook(named: $0.input.1, to: $0.input.0, by: nil, $1)
         }
-        routes.read(Calls.adminListWebhooks) { try $1.webhooks($0.input) }
-        routes.read(Calls.adminGetWebhook) { try $1.webhook($0.input).or(.noWebhook) }
+        routes.read(Calls.adminListWebhooks) { try $1.programs.webhooks($0.input) }
+        routes.read(Calls.adminGetWebhook) { try $1.programs.webhook($0.input).or(.noWebhook) }
         routes.plan(Calls.adminRevokeWebhook) { [self] call, queries in
-            let group = try queries.webhook(call.input).or(.noWebhook).conversation
+            let group = try queries.programs.webhook(call.input).or(.noWebhook).conversation
             return change(.removeWebhook(group, call.input, by: nil))
         }
         routes.plan(Calls.adminCreateBot) { [self] call, queries in
@@ -67,7 +67,7 @@ package final class ProgramAccounts: Feature {
             let asker = try operatorID(call.asker, queries)
             return try addBot(named: name, displayName, settings, by: asker, queries)
         }
-        routes.read(Calls.adminListBots) { try $1.bots($0.input) }
+        routes.read(Calls.adminListBots) { try $1.programs.bots($0.input) }
         routes.read(Calls.adminGetBot) { [self] in try bot(named: $0.input, $1) }
         routes.plan(Calls.adminChangeBot) { [self] call, queries in
             let ((name, wanted), asker) = (call.input, try operatorID(call.asker, queries))
@@ -106,7 +106,7 @@ package final class ProgramAccounts: Feature {
         named name: String, to group: ConversationID, by maker: UserID?, _ queries: Queries
     ) throws -> Plan<WebhookView> {
         try check(name: name, "name")
-        try queries.checkRoomForWebhook(in: group)
+        try queries.programs.checkRoomForWebhook(in: group)
         // In its group's slot, so that one read barrier serves a request.
         let id = UserID(hash: Array(group.bytes.prefix(2)) + random.bytes(14))
         let secret = ProgramSecret(of: id, random)
@@ -119,7 +119,7 @@ package final class ProgramAccounts: Feature {
             shards.propose(inTurn: [admit], orRefuse: answer) { [self] in
                 shards.propose(inTurn: [add], orRefuse: answer) { [self] in
                     shards.read(.any, for: .node, afterChange(answer)) { queries in
-                        var view = try queries.webhook(id).or(.noWebhook)
+                        var view = try queries.programs.webhook(id).or(.noWebhook)
                         view.secret = secret.text
                         return view
                     }
@@ -132,7 +132,7 @@ package final class ProgramAccounts: Feature {
 
     private func bot(named name: String, _ queries: Queries) throws -> BotView {
         let ids = UserID(name).map { [$0] } ?? names.users(String(name.trimmingPrefix("@")))
-        guard let found = try ids.compactMap({ try queries.bot($0) }).first else {
+        guard let found = try ids.compactMap({ try queries.programs.bot($0) }).first else {
             throw ServiceError.noBot
         }
         return found
@@ -161,7 +161,7 @@ package final class ProgramAccounts: Feature {
         return .run { [shards, names] answer in
             shards.propose(.program(whole), orRefuse: answer) { _ in
                 shards.read(.any, for: .node, afterChange(answer)) { queries in
-                    guard var view = try queries.bot(bot) else { throw ServiceError.noBot }
+                    guard var view = try queries.programs.bot(bot) else { throw ServiceError.noBot }
                     view.secrets = secret?.botSecrets(names)
                     return view
                 }
@@ -170,7 +170,7 @@ package final class ProgramAccounts: Feature {
     }
 
     private func test(_ bot: BotView, _ queries: Queries) throws -> Plan<Void> {
-        guard let endpoint = try queries.endpoint(of: bot.user.id, names),
+        guard let endpoint = try BotEndpoint(of: bot.user.id, queries, names),
             let poster = events.poster
         else {
             throw ServiceError(

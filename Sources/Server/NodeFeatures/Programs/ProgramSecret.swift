@@ -70,12 +70,12 @@ extension Asker {
     static let unproven = Asker.network("")
 }
 
-extension Queries {
+extension BotEndpoint {
     /// Where a bot's events are posted; nil without a URL or a token.
-    func endpoint(of bot: UserID, _ names: Names) throws -> BotEndpoint? {
-        guard let url = try botSettings(bot)?.eventsURL, let device = try devices(bot).first,
-            let name = try user(bot)?.username
+    init?(of bot: UserID, _ queries: Queries, _ names: Names) throws {
+        guard let url = try queries.programs.botSettings(bot)?.eventsURL,
+            let device = try queries.devices(bot).first, let name = try queries.user(bot)?.username
         else { return nil }
-        return BotEndpoint(name: name, url: url, signingSecret: names.signingSecret(of: device.id))
+        self.init(name: name, url: url, signingSecret: names.signingSecret(of: device.id))
     }
 }

@@ -120,7 +120,7 @@ final class PushWorker: @unchecked Sendable {
         var members: Set<UserID> = []
         for burst in due { for user in burst.members ?? [] { members.insert(user) } }
         let subscribed = try? shards.attempt { queries in
-            Set(try members.sorted().filter(queries.hasSubscriptions))
+            Set(try members.sorted().filter(queries.push.hasSubscriptions))
         }.get()
         for burst in due {
             if let subscribed, burst.members?.contains(where: subscribed.contains) == false {
@@ -128,8 +128,9 @@ final class PushWorker: @unchecked Sendable {
             }
             // Rows that can't be read are logged, and would fail again.
             _ = shards.attempt { queries in
-                try queries.visitSubscribers(of: burst.conversation, before: burst.seqs.upperBound)
-                {
+                try queries.push.visitSubscribers(
+                    of: burst.conversation, before: burst.seqs.upperBound
+                ) {
                     queue.add(burst, of: shard, to: $0, $1, at: sender.service(of: $2))
                 }
             }
@@ -137,7 +138,7 @@ final class PushWorker: @unchecked Sendable {
     }
 
     private func takeOver(_ shard: GroupID) {
-        guard case .success(let stored) = shards.attempt({ try $0.pushCursor(of: UInt16(shard)) })
+        guard case .success(let stored) = shards.attempt({ try $0.push.pushCursor(of: UInt16(shard)) })
         else { return }
         if stored == nil { backlog.drop(shard, before: startedMs) }
         leads[shard] = Lead(
@@ -153,7 +154,7 @@ final class PushWorker: @unchecked Sendable {
                 backlog.hasRoom(shard)
             else { continue }
             let page = try? shards.attempt {
-                try $0.recentMessages(
+                try $0.push.recentMessages(
                     in: slots, sinceMs: max(lead.cursor.ms, nowMs - min(nowMs, Push.lifeMs)),
                     from: sweep.next, limit: PushLimits.sweepPage)
             }.get()
@@ -188,13 +189,13 @@ final class PushWorker: @unchecked Sendable {
         nowMs: Milliseconds
     ) throws -> Push? {
         let (id, user, device) = (target.conversation, target.user, target.device)
-        let push = try queries.push(of: id, seqs, to: user, device, names, nowMs: nowMs)
+        let push = try queries.push.push(of: id, seqs, to: user, device, names, nowMs: nowMs)
         guard let remote = queries.view.remote, remote.byteCount > 0,
             case .message(let entry, _, _, _)? = push?.content
         else { return push }
         let isCurrent = shards.attempt { now in
-            try now.entry(id, entry.seq) == queries.entry(id, entry.seq)
-                && now.subscription(user, device, nowMs: nowMs) == push?.subscription
+            try now.search.entry(id, entry.seq) == queries.search.entry(id, entry.seq)
+                && now.push.subscription(user, device, nowMs: nowMs) == push?.subscription
         }
         guard try isCurrent.get() else { throw ServiceError(.unavailable, "the push is outdated") }
         return push

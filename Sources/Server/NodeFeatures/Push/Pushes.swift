@@ -89,7 +89,7 @@ package final class Pushes: Sendable {
         var wanted = subscription
         wanted?.keyNumber = identity.key
         shards.read(.slots([user.slot]), by: identity, orRefuse: answer) {
-            try $0.storedSubscription(user, device)
+            try $0.push.storedSubscription(user, device)
         } then: { [self, wanted] present in
             if wanted == present { return answer(.success(())) }
             let command: PushCommand =
@@ -131,6 +131,6 @@ package final class Pushes: Sendable {
         let nowMs = shards.wallMs
         shards.read(
             .slots([identity.user.slot]), by: identity, orRefuse: answer,
-            { try $0.subscription(identity.user, identity.device, nowMs: nowMs) }, then: next)
+            { try $0.push.subscription(identity.user, identity.device, nowMs: nowMs) }, then: next)
     }
 }

@@ -46,7 +46,7 @@ final class RetentionPass: @unchecked Sendable {
             return done(spentMs, nextReceipts)
         }
         shards.onUpkeepLane(.any, orNextShard(look)) { [self] in
-            try $0.retained(in: slots, after: last, limit: Self.pageSize)
+            try $0.retention.retained(in: slots, after: last, limit: Self.pageSize)
         }
     }
 
@@ -69,11 +69,11 @@ final class RetentionPass: @unchecked Sendable {
     private func due(in conversation: ConversationID, _ queries: Queries) throws
         -> [DueRange]
     {
-        if let step = try queries.duePurge(of: conversation) { return [step] }
+        if let step = try queries.retention.duePurge(of: conversation) { return [step] }
         let (nowMs, receipt) = (shards.monotonicMs, receipts[conversation])
         let isRipe = receipt.map { nowMs >= $0.seenMs + graceMs } == true
-        let read = try queries.readByAll(in: conversation)
-        let ranges = try queries.dueRanges(
+        let read = try queries.retention.readByAll(in: conversation)
+        let ranges = try queries.retention.dueRanges(
             in: conversation, received: isRipe ? min(receipt?.seq ?? 0, read ?? 0) : 0,
             wallMs: shards.wallMs)
         let isDone = receipt == nil || isRipe && ranges.isEmpty
@@ -81,7 +81,7 @@ final class RetentionPass: @unchecked Sendable {
         nextReceipts[conversation] = read.flatMap { isDone ? ($0, nowMs) : receipt }
         // A range takes one entry for all its messages, so ranges go first.
         if ranges.contains(where: \.isFull) { return ranges }
-        return try ranges + queries.dueImports(in: conversation, wallMs: shards.wallMs)
+        return try ranges + queries.retention.dueImports(in: conversation, wallMs: shards.wallMs)
     }
 
     /// The uploaders' links are revoked first: after the erasure, no row names them.

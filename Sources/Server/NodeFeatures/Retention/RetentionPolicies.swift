@@ -12,11 +12,11 @@ package struct RetentionPolicies: Feature {
 
     /// Handles ``RetentionCalls``.
     package func addRoutes(to routes: inout FeatureRoutes) {
-        routes.read(RetentionCalls.getRetention) { try $1.serverRetention(wallMs: shards.wallMs) }
+        routes.read(RetentionCalls.getRetention) { try $1.retention.serverRetention(wallMs: shards.wallMs) }
         routes.table.on(RetentionCalls.forecastRetention) { call, answer in
             let (policy, conversation, cursor) = call.input
             shards.onUpkeepLane(.all, answer) {
-                try $0.forecast(
+                try $0.retention.forecast(
                     of: policy, unexempting: conversation, cursor: cursor, wallMs: shards.wallMs)
             }
         }
@@ -25,7 +25,7 @@ package struct RetentionPolicies: Feature {
             let change = ServerChange.delayRetention(policy, byMs: delayMs)
             shards.propose(.people(.server(change)), orRefuse: answer) { _ in
                 shards.read(.any, for: .node, afterChange(answer)) {
-                    try $0.serverRetention(wallMs: shards.wallMs)
+                    try $0.retention.serverRetention(wallMs: shards.wallMs)
                 }
             }
         }

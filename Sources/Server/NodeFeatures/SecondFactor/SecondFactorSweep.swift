@@ -15,11 +15,11 @@ package struct SecondFactorSweep {
     /// Those among the next users whose sockets must close.
     package mutating func next(_ rows: Snapshot, online: () -> [UserID]) -> [UserID] {
         let queries = ChatQueries(rows)
-        guard (try? queries.secondFactorRequirement()) != .nobody else { return [] }
+        guard (try? queries.secondFactor.requirement()) != .nobody else { return [] }
         if rest.isEmpty { rest = online()[...] }
         defer { rest = rest.dropFirst(Self.usersPerTick) }
         return rest.prefix(Self.usersPerTick).filter {
-            (try? queries.needsSecondFactor($0)) == true
+            (try? queries.secondFactor.isMissing(for: $0)) == true
         }
     }
 }

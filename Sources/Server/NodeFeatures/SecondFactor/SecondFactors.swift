@@ -35,7 +35,7 @@ package struct SecondFactors: Feature {
 
     private func show(_ call: Call<Void>, _ queries: Queries) throws -> Plan<SecondFactorView> {
         try requirePassword(of: call.user, queries)
-        var view = try queries.secondFactor(of: call.user)
+        var view = try queries.secondFactor.state(of: call.user)
         if !view.isOn {
             view.secret = OneTimeCode.text(ofSecret: random.bytes(OneTimeCode.secretBytes))
         }
@@ -44,7 +44,7 @@ package struct SecondFactors: Feature {
 
     private func turnOn(_ call: Call<Proof>, _ queries: Queries) throws -> Plan<SecondFactorView> {
         try requirePassword(of: call.user, queries)
-        var view = try queries.secondFactor(of: call.user)
+        var view = try queries.secondFactor.state(of: call.user)
         guard let secret = OneTimeCode.secret(ofText: call.input.secret) else {
             throw ServiceError.invalid("secret", "must be 32 characters of Base32")
         }
@@ -64,7 +64,7 @@ package struct SecondFactors: Feature {
 
     private func turnOff(_ call: Call<Proof>, _ queries: Queries) throws -> Plan<Void> {
         try requirePassword(of: call.user, queries)
-        guard let secret = try queries.secondFactorSecret(of: call.user) else { return .answer(()) }
+        guard let secret = try queries.secondFactor.secret(of: call.user) else { return .answer(()) }
         let proof = TypedCode(call.input.code).proof(under: secret, nowMs: shards.wallMs)
         let command = Command.people(.secondFactor(call.user, .turnOff(proof)))
         return propose([command], ifPasswordOf: call, answering: ())

@@ -129,9 +129,9 @@ package final class BackupSource: Feature {
         let complete: Answer<(Read, Salvage, (records: [BlobRecord], unknown: [BlobID]))> =
             unlessRefused(answer) { [self] read, rows, files in
                 shards.onUpkeepLane(.all, answer) { [self] queries in
-                    try queries.prefetch(files.unknown, queries.blob)
+                    try queries.prefetch(files.unknown, queries.blobs.blob)
                     let late = try files.unknown.compactMap { blob in
-                        try Self.unlessCorrupt { try queries.blob(blob) }
+                        try Self.unlessCorrupt { try queries.blobs.blob(blob) }
                     }
                     let records = files.records + late
                     let id = random.word() >> 1
@@ -156,14 +156,14 @@ package final class BackupSource: Feature {
             }
             // A parent's snapshot may have come since the barrier, ahead of its child's.
             for split in queries.shards.splits where split.isFinished {
-                if try Self.unlessCorrupt({ try queries.turn(of: UInt16(split.child)) }) == 0 {
+                if try Self.unlessCorrupt({ try queries.feeds.turn(of: UInt16(split.child)) }) == 0 {
                     throw ServiceError(
                         .unavailable,
                         "this node still fetches shard \(split.child): try again in a moment")
                 }
             }
             let rows = Salvage(queries.view.snapshot)
-            if let files = try Self.unlessCorrupt({ try queries.livingBlobs() }) {
+            if let files = try Self.unlessCorrupt({ try queries.blobs.livingBlobs() }) {
                 read.rows.remote?.forgetRows()
                 return (read, rows, files)
             }
@@ -171,7 +171,7 @@ package final class BackupSource: Feature {
                 throw ServiceError(
                     .unavailable, "a table is damaged here: back up from another node")
             }
-            let files = try ChatQueries(SalvagedRows(rows)).livingBlobs()
+            let files = try ChatQueries(SalvagedRows(rows)).blobs.livingBlobs()
             let records = Dictionary(files.records.map { ($0.blob, $0) }) { $1 }
             salvagedRecords.withLock { $0 = records }
             return (read, rows, files)
@@ -190,7 +190,7 @@ package final class BackupSource: Feature {
     /// A file's record, which may lie in a sound block of a table in quarantine.
     private func record(of blob: BlobID, _ queries: Queries) throws -> BlobRecord? {
         do {
-            return try queries.blob(blob)
+            return try queries.blobs.blob(blob)
         } catch TreeError.corrupt {
             return salvagedRecords.withLock { $0[blob] }
         }

@@ -116,8 +116,8 @@ final class Export: ExportStream, @unchecked Sendable {
     private func step(_ queries: Queries) throws -> [UInt8]? {
         switch stage {
         case .people(let cursor):
-            let page = try queries.exportPeople(for: reader, cursor: cursor)
-            if let reader, let picture = try queries.exportPicture(of: reader) {
+            let page = try queries.exports.exportPeople(for: reader, cursor: cursor)
+            if let reader, let picture = try queries.exports.exportPicture(of: reader) {
                 files.append((picture.path, picture.record, atMs))
             }
             stage = page.cursor.map(Stage.people) ?? .nextConversation
@@ -125,19 +125,19 @@ final class Export: ExportStream, @unchecked Sendable {
             return start + write(page.lines) + (page.cursor == nil ? zip.end() : [])
         case .nextConversation: return try beginConversation(queries)
         case .members(let id, let first):
-            let page = try queries.exportMembers(of: id, for: reader, from: first)
+            let page = try queries.exports.exportMembers(of: id, for: reader, from: first)
             stage = page.next.map { .members(id, from: $0) } ?? .messages(id, after: 0)
             return write(page.lines)
         case .messages(let id, let seq):
-            let page = try queries.exportMessages(of: id, for: reader, after: seq)
+            let page = try queries.exports.exportMessages(of: id, for: reader, after: seq)
             lastSeq = page.messages.last?.entry.seq ?? lastSeq
             stage =
                 page.last.map { .messages(id, after: $0) }
                 ?? .reactions(id, from: nil, isBegun: false)
-            return write(try page.messages.map(queries.exportLine).joined())
+            return write(try page.messages.map(queries.exports.exportLine).joined())
                 + (page.last == nil ? zip.end() : [])
         case .reactions(let id, let cursor, let wasBegun):
-            let page = try queries.exportReactions(in: id, for: reader, upTo: lastSeq, from: cursor)
+            let page = try queries.exports.exportReactions(in: id, for: reader, upTo: lastSeq, from: cursor)
             let isBegun = wasBegun || !page.lines.isEmpty
             stage =
                 page.next.map { .reactions(id, from: $0, isBegun: isBegun) } ?? .files(id, after: 0)
@@ -145,7 +145,7 @@ final class Export: ExportStream, @unchecked Sendable {
             let start = wasBegun ? [] : zip.begin(name: folder + "reactions.jsonl", atMs: atMs)
             return start + write(page.lines) + (page.next == nil ? zip.end() : [])
         case .files(let id, let seq?) where seq < lastSeq:
-            let page = try queries.exportMessages(of: id, for: reader, after: seq)
+            let page = try queries.exports.exportMessages(of: id, for: reader, after: seq)
             try queueFiles(of: page.messages.filter { $0.entry.seq <= lastSeq }, queries)
             stage = .files(id, after: page.last)
             return []
@@ -165,8 +165,8 @@ final class Export: ExportStream, @unchecked Sendable {
                 )
             }
         }
-        try queries.prefetch(wanted) { try queries.blob($0.blob) }
-        let records = try wanted.map { try queries.blob($0.blob) }
+        try queries.prefetch(wanted) { try queries.blobs.blob($0.blob) }
+        let records = try wanted.map { try queries.blobs.blob($0.blob) }
         for (file, record) in Swift.zip(wanted, records) {
             if let record {
                 files.append((folder + file.path, record, file.atMs))
@@ -180,7 +180,7 @@ final class Export: ExportStream, @unchecked Sendable {
         if conversations.isEmpty, let last = listed {
             let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
             let limit = queries.view.remote == nil ? 256 : Queries.remoteStepsMax
-            conversations = try queries.conversations(in: slots, after: last, limit: limit)[...]
+            conversations = try queries.list.conversations(in: slots, after: last, limit: limit)[...]
             listed = conversations.last.map { .some($0) }
         }
         guard let id = conversations.first else {
@@ -188,7 +188,7 @@ final class Export: ExportStream, @unchecked Sendable {
             if missing.isEmpty { return zip.finish() }
             return write(missing, as: "missing-files.txt") + zip.finish()
         }
-        let head = try queries.exportHead(of: id, for: reader)
+        let head = try queries.exports.exportHead(of: id, for: reader)
         let draft = try drafter.flatMap { try queries.ownSettings(of: $0, in: id)?.draft } ?? ""
         conversations.removeFirst()
         guard let head else { return [] }

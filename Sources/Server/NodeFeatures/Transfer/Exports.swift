@@ -25,10 +25,10 @@ package final class Exports: ExportPort {
                 guard let reader else { return Export(shards, media, "all", nil, nil, by: asker) }
                 guard let user = try queries.user(reader) else { throw ServiceError.noUser }
                 return Export(
-                    shards, media, user.username, reader, try queries.conversations(ever: reader),
+                    shards, media, user.username, reader, try queries.exports.conversations(ever: reader),
                     by: asker)
             }
-            guard let head = try queries.exportHead(of: conversation, for: reader) else {
+            guard let head = try queries.exports.exportHead(of: conversation, for: reader) else {
                 throw ServiceError.noConversation
             }
             return Export(

@@ -42,16 +42,16 @@ package final class Imports: Feature {
         case .lacking(let conversation, let cids):
             shards.read(shards.fresh(conversation), for: .node, answer) { queries in
                 try queries.prefetch(in: conversation, cids) {
-                    try queries.imported($0, into: conversation)
+                    try queries.imports.imported($0, into: conversation)
                 }
                 return .lacking(
-                    try cids.filter { try queries.imported($0, into: conversation) == nil })
+                    try cids.filter { try queries.imports.imported($0, into: conversation) == nil })
             }
         case .messages(let conversation, let messages): append(messages, to: conversation, answer)
         case .markRead(let conversation, let members, let first, let last):
             let done: Answer<Void> = { answer($0.map { .done }) }
             shards.read(shards.fresh(conversation), for: .node, orRefuse: answer) {
-                try $0.marks(of: members, pastImported: (first, last), in: conversation)
+                try $0.imports.marks(of: members, pastImported: (first, last), in: conversation)
             } then: { [self] marks in
                 shards.propose(together: marks, orRefuse: done) { _ in done(.success(())) }
             }
@@ -62,11 +62,11 @@ package final class Imports: Feature {
         case .traces(let question):
             shards.read(.all, for: .node, answer) { [self] queries in
                 let id = try conversation(of: question, queries)
-                return .traces(try id.flatMap { try queries.traces(of: question, in: $0) })
+                return .traces(try id.flatMap { try queries.imports.traces(of: question, in: $0) })
             }
         case .dismiss(let group, let users, let heirs, let sparesAdded):
             shards.read(shards.fresh(group), for: .node, orRefuse: answer) {
-                try $0.present(users, in: group, beforeLastImport: sparesAdded)
+                try $0.imports.present(users, in: group, beforeLastImport: sparesAdded)
             } then: { [self] leaving in
                 let commands = leaving.map { Command.people(.leave(group, $0, heirs: heirs)) }
                 shards.propose(inTurn: commands, orRefuse: answer) {
@@ -82,7 +82,7 @@ package final class Imports: Feature {
     }
 
     private func account(of key: String, _ queries: Queries) throws -> UserView? {
-        try queries.user(of: names.imported("person", key)).flatMap { try queries.user($0) }
+        try queries.admission.user(of: names.imported("person", key)).flatMap { try queries.user($0) }
     }
 
     private func conversation(
@@ -92,7 +92,7 @@ package final class Imports: Feature {
             return names.imported("conversation", question.key) as ConversationID
         }
         let pair = try [question.key, peer].compactMap { try account(of: $0, queries)?.id }
-        return pair.count == 2 ? try queries.pair(pair[0], pair[1], names) : nil
+        return pair.count == 2 ? try queries.relations.pair(pair[0], pair[1], names) : nil
     }
 
     /// The account is made before the key is bound to it: the other way round, a stranger who took
@@ -103,7 +103,7 @@ package final class Imports: Feature {
     ) {
         shards.read(.all, for: .node, orRefuse: answer) {
             [self] queries -> (UserView?, String, [Command]) in
-            let bound = try queries.user(of: subject).flatMap { try queries.user($0) }
+            let bound = try queries.admission.user(of: subject).flatMap { try queries.user($0) }
             guard let account else {
                 guard let bound else { return (nil, try freeName(like: wish, queries), []) }
                 return (bound, "", isGuest ? try restrict(bound.id, isNamed: false, queries) : [])
@@ -175,7 +175,7 @@ package final class Imports: Feature {
             imported.title = limits.shownName(wanted.title)
             guard wanted.kind == .group else {
                 return (
-                    try queries.pair(wanted.owner, wanted.members.first ?? wanted.owner, names),
+                    try queries.relations.pair(wanted.owner, wanted.members.first ?? wanted.owner, names),
                     imported
                 )
             }
@@ -197,7 +197,7 @@ package final class Imports: Feature {
     ) {
         let start = attachments.beginLookUp()
         shards.read(.all, for: .node, orRefuse: answer) { [self] queries -> [ImportedMessage] in
-            if try queries.isEncrypted(conversation) { throw ServiceError.onlyEncrypted }
+            if try queries.encryption.isEncrypted(conversation) { throw ServiceError.onlyEncrypted }
             try queries.prefetch(messages) {
                 try attachments.lookUp($0.content.media, for: $0.author.user, queries)
             }

@@ -21,7 +21,7 @@ import Testing
     }
 
     private func message(_ seq: EntrySequence) throws -> Message? {
-        guard case .message(let message)? = try world.ask.entry(group, seq)?.body else {
+        guard case .message(let message)? = try world.ask.search.entry(group, seq)?.body else {
             return nil
         }
         return message
@@ -73,13 +73,13 @@ import Testing
         #expect(try message(5)?.content == .encrypted(under: 1))
         #expect(try world.run(expiry(ofFiles: false)) == .done)
         #expect(try message(5)?.isErased == true && !holds(filling: 0xEE))
-        #expect(try world.ask.keyEpochs(of: group, asker: bob, after: 0)?.keyEpochs.count == 1)
+        #expect(try world.ask.encryption.keyEpochs(of: group, asker: bob, after: 0)?.keyEpochs.count == 1)
     }
 
     @Test mutating func anExportSaysThatAMessageIsEncryptedAndHasNoFiles() throws {
         try world.change(.send(.encrypted(under: 1, media: [file])), by: ann, in: group)
-        let messages = try world.ask.exportMessages(of: group, for: bob, after: 3).messages
-        let line = try world.ask.exportLine(try #require(messages.first))
+        let messages = try world.ask.exports.exportMessages(of: group, for: bob, after: 3).messages
+        let line = try world.ask.exports.exportLine(try #require(messages.first))
         #expect(line.hasSuffix(#"},"encrypted":true}"# + "\n") && !line.contains(#""text""#))
         #expect(messages.first?.message.content.media == [])
     }
@@ -98,7 +98,7 @@ import Testing
         let records = [1, 2].dropFirst(Int(keptRecords)).map { KeySchema.keyEpoch(group, $0) }
         for key in records + [KeySchema.head(group)] { world.rows.put(.conversations, key, nil) }
         try world.mend(group)
-        let page = try world.ask.keyEpochs(of: group, asker: bob, after: 0)
+        let page = try world.ask.encryption.keyEpochs(of: group, asker: bob, after: 0)
         #expect(page?.keyEpochs.count == Int(keptRecords))
         let plain = try world.change(.send(MessageContent(text: "hi")), by: ann, in: group)
         #expect(plain == .refused(.onlyEncrypted))

@@ -24,7 +24,7 @@ import Testing
 
     private func numbers(for user: UserID, after: UInt32 = 0) throws -> (all: [UInt32], more: Bool)
     {
-        let page = try #require(try world.ask.keyEpochs(of: group, asker: user, after: after))
+        let page = try #require(try world.ask.encryption.keyEpochs(of: group, asker: user, after: after))
         return (page.keyEpochs.compactMap { KeyEpochRecord($0.record)?.number }, page.hasMore)
     }
 
@@ -32,12 +32,12 @@ import Testing
         for version in 1...21 as ClosedRange<UInt32> {
             #expect(try world.run(.encryption(.addIdentity(bob, identity(version)))) == .done)
         }
-        #expect(try world.ask.identities(of: bob) == (2...21).reversed().map(identity))
+        #expect(try world.ask.encryption.identities(of: bob) == (2...21).reversed().map(identity))
         #expect(try world.run(.encryption(.addIdentity(bob, identity(20)))) == .done)
         #expect(try world.run(.encryption(.addIdentity(bob, identity(23)))).code == .conflict)
-        #expect(try world.ask.identity(of: bob) == identity(21).identity)
+        #expect(try world.ask.encryption.identity(of: bob) == identity(21).identity)
         try world.change(bob, .delete(erasesMessages: false))
-        #expect(try world.ask.identity(of: bob) == nil && !world.holds("backup".utf8))
+        #expect(try world.ask.encryption.identity(of: bob) == nil && !world.holds("backup".utf8))
     }
 
     @Test mutating func nothingOfEncryptionIsAppliedBeforeLevel3() throws {
@@ -63,7 +63,7 @@ import Testing
         let record = Samples.record(
             group, number: 1, after: KeyEpochRecord.noHash, by: ann, for: [ann, bob])
         func code(_ world: World) throws -> ErrorCode? {
-            try refusal { try world.ask.isNew(record, hash: Samples.hash(1)) }
+            try refusal { try world.ask.encryption.isNew(record, hash: Samples.hash(1)) }
         }
         try world.run(.encryption(.addIdentity(ann, identity(1))))
         #expect(try code(world) == .staleKeyEpoch)
@@ -111,10 +111,10 @@ import Testing
         #expect(try numbers(for: ann, after: .max) == ([], false))
         #expect(try numbers(for: bob) == (Array(1...25), false))
         #expect(try world.ask.conversation(group, asker: bob)?.keyEpoch == 25)
-        #expect(try world.ask.keyEpochs(of: group, asker: carl, after: 0) == nil)
+        #expect(try world.ask.encryption.keyEpochs(of: group, asker: carl, after: 0) == nil)
         try world.run(.encryption(.addMember(group, by: ann, user: bob, .member)))
         #expect(try numbers(for: bob) == (Array(1...25), true))
-        let newest = try world.ask.keyEpochs(of: group, asker: bob, after: 25)
+        let newest = try world.ask.encryption.keyEpochs(of: group, asker: bob, after: 25)
         #expect(newest?.keyEpochs.map(\.keys) == [[]])
     }
 
@@ -129,7 +129,7 @@ import Testing
             #expect(
                 world.told.map(\.entry.body) == [.encryption(.init(keyEpoch: 1, sharedWith: bob))])
         }
-        let page = try world.ask.keyEpochs(of: group, asker: bob, after: 0)
+        let page = try world.ask.encryption.keyEpochs(of: group, asker: bob, after: 0)
         #expect(page?.keyEpochs.first?.keys == [[1] + bob.bytes, [9], [8]])
     }
 }

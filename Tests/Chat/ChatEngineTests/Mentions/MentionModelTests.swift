@@ -24,7 +24,7 @@ import Testing
             if step > 100, !isIndexed, step % 15 == 0 {
                 // A leader's commands are applied some time after it has read the rows.
                 let all = Slot(rawValue: 0)...Slot(rawValue: 0x3FFF)
-                let commands = try world.ask.nextMentionStep(in: all)
+                let commands = try world.ask.oldData.nextMentionStep(in: all)
                 for _ in 0..<5 { try change(groups[number(0...1)]) }
                 _ = try world.run(commands)
                 isIndexed = commands.isEmpty
@@ -74,7 +74,7 @@ import Testing
             )
         case 17:
             world.nowMs += 15 * 60_000
-            let due = try world.ask.dueRanges(in: group, received: 0, wallMs: world.nowMs)
+            let due = try world.ask.retention.dueRanges(in: group, received: 0, wallMs: world.nowMs)
             _ = try world.run(due.map(\.command))
         case 18:
             try world.run(

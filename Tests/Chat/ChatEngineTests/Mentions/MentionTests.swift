@@ -27,7 +27,7 @@ import Testing
         for _ in 0..<101 { try world.send("more", by: bob, to: group) }
         #expect(try count(of: ann) == 1 && count(of: bob) == 0)
         #expect(try world.unreadMentions(of: ann, in: group) == [seq])
-        #expect(try world.ask.mentions(in: group, asker: cleo) == nil)
+        #expect(try world.ask.mentions.mentions(in: group, asker: cleo) == nil)
     }
 
     @Test mutating func aMessageThatABackupHasLostMentionsNobody() throws {
@@ -62,7 +62,7 @@ import Testing
         let seqs = try (0..<5).map { _ in try world.write(by: bob, to: group, naming: [ann]) }
         try world.run(.mark(conversation: group, user: ann, delivered: 0, read: seqs[2]))
         func page(_ anchor: PageAnchor?) throws -> ([EntrySequence], Bool, Bool) {
-            let page = try world.ask.mentions(in: group, asker: ann, anchor: anchor, limit: 2)
+            let page = try world.ask.mentions.mentions(in: group, asker: ann, anchor: anchor, limit: 2)
             guard let page else { throw Stop() }
             return (page.entries.map(\.seq), page.hasMoreBefore, page.hasMoreAfter)
         }
@@ -89,11 +89,11 @@ import Testing
         _ = try world.run(replies)
         #expect(try count(of: ann) == 0)
         world.level = .third
-        let position = try world.ask.feedPosition()
+        let position = try world.ask.feeds.feedPosition()
         while try world.searchEarlierMentions() {}
         #expect(try count(of: ann) == 2_100)
         try world.workOff()
-        #expect(try world.ask.changes(for: ann, since: position).changed.count == 1)
+        #expect(try world.ask.feeds.changes(for: ann, since: position).changed.count == 1)
         #expect(try !world.searchEarlierMentions())
     }
 
@@ -105,7 +105,7 @@ import Testing
         try world.run(.push(.subscribe(ann, Make.device(1), subscription)))
         func pushed() throws -> EntrySequence? {
             let seq = try #require(world.told.last).entry.seq
-            let push = try world.ask.push(
+            let push = try world.ask.push.push(
                 of: group, seq...seq, to: ann, Make.device(1), Make.names, nowMs: world.nowMs)
             guard case .message(let entry, _, _, _) = push?.content else { return nil }
             return entry.seq

@@ -30,7 +30,7 @@ extension World {
     func unreadMentions(of user: UserID, in conversation: ConversationID) throws -> [EntrySequence]
     {
         var seqs: [EntrySequence] = []
-        while let page = try ask.mentions(
+        while let page = try ask.mentions.mentions(
             in: conversation, asker: user, anchor: seqs.last.map(PageAnchor.after), limit: 3)
         {
             seqs += page.entries.map(\.seq)
@@ -41,7 +41,7 @@ extension World {
 
     /// Does one step of the search for earlier mentions, as a leader would; false after the last.
     mutating func searchEarlierMentions() throws -> Bool {
-        let commands = try ask.nextMentionStep(in: Slot(rawValue: 0)...Slot(rawValue: 0x3FFF))
+        let commands = try ask.oldData.nextMentionStep(in: Slot(rawValue: 0)...Slot(rawValue: 0x3FFF))
         return try run(commands).allSatisfy { $0 == .done } && !commands.isEmpty
     }
 }

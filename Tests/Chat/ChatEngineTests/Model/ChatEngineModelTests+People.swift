@@ -10,7 +10,7 @@ extension ChatEngineModelTests {
     ) throws {
         let before = model
         var rounds = 0
-        while try step(world.ask.chores(of: user), &world, &model, hint) {
+        while try step(world.ask.chores.chores(of: user), &world, &model, hint) {
             rounds += 1
             try #require(rounds < 5, hint)
         }
@@ -61,7 +61,7 @@ extension ChatEngineModelTests {
                     let heirs = model.succession(in: id, after: user).filter {
                         model.people[$0]?.isActive != false && room.present[$0]?.isGuest == false
                     }
-                    #expect(try world.ask.heirs(of: user, in: id) == heirs, hint)
+                    #expect(try world.ask.deletion.heirs(of: user, in: id) == heirs, hint)
                 }
                 guard room.isOpen, room.members[user]?.wasRemoved != true else {
                     #expect(try refusal { try world.ask.visit(id, asker: user) } != nil, hint)
@@ -95,7 +95,7 @@ extension ChatEngineModelTests {
         #expect(view.mayInvite == (person.isActive && person.account.isOperator), hint)
         #expect(view.devices == (person.isActive ? person.devices.count : 0), hint)
         #expect(try world.ask.devices(user).map(\.id) == person.devices.sorted(), hint)
-        #expect(try world.ask.identities(of: user) == person.identities, hint)
+        #expect(try world.ask.encryption.identities(of: user) == person.identities, hint)
         #expect(try world.ask.credential(user) == person.credential, hint)
         #expect(try world.ask.showsPresence(user) == (person.isActive && person.isVisible), hint)
     }
@@ -106,17 +106,17 @@ extension ChatEngineModelTests {
         let ask = world.ask
         let views = Make.users(7).sorted().map { model.view(.init(user, $0)) }
         let friends = views.filter { $0.state != nil }
-        #expect(try ask.friends(of: user, Listing()).items == friends, hint)
+        #expect(try ask.relations.friends(of: user, Listing()).items == friends, hint)
         let blocked = views.filter { $0.isBlocked && model.people[$0.user] != nil }.map(\.user)
-        #expect(try ask.blocks(of: user, Listing()).items.map(\.id) == blocked, hint)
+        #expect(try ask.relations.blocks(of: user, Listing()).items.map(\.id) == blocked, hint)
         for other in Make.users(7) {
             let arrow = DumbChat.Arrow(user, other)
-            let standing = try ask.standing(of: user, with: other, Make.names)
+            let standing = try ask.relations.standing(of: user, with: other, Make.names)
             #expect(standing == (model.areFriends(arrow), model.blocks.contains(arrow.back)), hint)
             let isSeen = user == other || model.people[other]?.isVisible == true
             let lastSeen = isSeen ? model.lastSeen[other] : nil
             #expect(try ask.lastSeen(other, asker: user) == lastSeen, hint)
-            let code = try refusal { try ask.requireWelcome(user, at: other, Make.names, \.adders) }
+            let code = try refusal { try ask.relations.requireWelcome(user, at: other, Make.names, \.adders) }
             #expect(code == model.refusal(of: arrow, \.adders), hint)
         }
     }

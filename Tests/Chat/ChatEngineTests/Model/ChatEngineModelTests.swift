@@ -50,9 +50,9 @@ import Testing
             let hint: Comment = "seed \(seed), round \(round)"
             var commands = (0...source.number(0...11)).map { _ in source.command(model) }
             if encrypts { commands = commands.map { encryption.vary($0, model) } }
-            let (position, asker) = (try world.ask.feedPosition(), Make.users(7)[round % 7])
+            let (position, asker) = (try world.ask.feeds.feedPosition(), Make.users(7)[round % 7])
             try step(commands, &world, &model, hint)
-            #expect(try world.ask.cacheProblem(of: asker, since: position) == nil, hint)
+            #expect(try world.ask.feeds.cacheProblem(of: asker, since: position) == nil, hint)
             guard round % 10 == 9 else { continue }
             try world.workOff()
             for user in model.people.keys.sorted() { try doChores(of: user, &world, &model, hint) }
@@ -137,7 +137,7 @@ import Testing
                 let expected = all.map {
                     KeyEpochPage(keyEpochs: Array($0.prefix(25)), hasMore: $0.count > 25)
                 }
-                #expect(try world.ask.keyEpochs(of: id, asker: user, after: 0) == expected, comment)
+                #expect(try world.ask.encryption.keyEpochs(of: id, asker: user, after: 0) == expected, comment)
                 let newest = all?.last.flatMap { KeyEpochRecord($0.record)?.number }
                 #expect(try world.ask.conversation(id, asker: user)?.keyEpoch == newest, comment)
             }
@@ -166,13 +166,13 @@ import Testing
                 }
             }
             for (haveLeft, ids) in lists {
-                let list = try world.ask.conversations(of: user, haveLeft: haveLeft)
+                let list = try world.ask.list.conversations(of: user, haveLeft: haveLeft)
                 #expect(Set(list.items.map(\.state.conversation)) == ids, comment)
             }
             #expect(
-                try world.ask.contacts(of: user, among: Set(Make.users(7))) == contacts, comment)
+                try world.ask.relations.contacts(of: user, among: Set(Make.users(7))) == contacts, comment)
             let attachable = try CommandSource.files.map(\.blob).filter {
-                try world.ask.mayAttach(user, $0)
+                try world.ask.blobs.mayAttach(user, $0)
             }
             #expect(Set(attachable) == shown, comment)
         }
@@ -201,7 +201,7 @@ import Testing
                 let whole = try #require(
                     try world.ask.page(of: id, asker: user, anchor: .after(0), limit: 200), comment)
                 let readable = expected.readable(member)
-                let searched = try world.ask.readable(id, by: user)?.stretches ?? Stretches()
+                let searched = try world.ask.search.readable(id, by: user)?.stretches ?? Stretches()
                 #expect(Set(searched.ranges.joined()) == readable, comment)
                 let entries = expected.entries.filter { readable.contains($0.seq) }
                     .map { expected.shown($0, to: readable, for: user) }
@@ -229,7 +229,7 @@ import Testing
                 #expect(view.isOpen == (isPresent && expected.isOpen), comment)
                 #expect(view.isAdminsOnly == (isPresent && expected.isAdminsOnly), comment)
                 let isContact = isPresent && member.hasTakenPart
-                #expect(try world.ask.isContact(user, in: id) == isContact, comment)
+                #expect(try world.ask.relations.isContact(user, in: id) == isContact, comment)
             }
         }
     }

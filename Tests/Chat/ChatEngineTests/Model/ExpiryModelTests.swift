@@ -122,7 +122,7 @@ import Testing
     private func forecast(of rule: Retention) throws -> RetentionForecast {
         var sum = RetentionForecast()
         repeat {
-            let part = try world.ask.forecast(
+            let part = try world.ask.retention.forecast(
                 of: RetentionPolicy(standard: rule), unexempting: nil, cursor: sum.cursor,
                 wallMs: world.nowMs, entriesMax: 60)
             sum.add(part)
@@ -134,8 +134,8 @@ import Testing
         try world.change(.setRetention(RetentionPolicy(standard: rule)))
         for _ in 0..<100 {
             let due =
-                try world.ask.dueRanges(in: group, received: 0, wallMs: world.nowMs)
-                + world.ask.dueImports(in: group, wallMs: world.nowMs)
+                try world.ask.retention.dueRanges(in: group, received: 0, wallMs: world.nowMs)
+                + world.ask.retention.dueImports(in: group, wallMs: world.nowMs)
             if due.isEmpty { return }
             try #require(try world.run(due.map(\.command)).allSatisfy { $0 == .done })
         }

@@ -17,12 +17,12 @@ import Testing
             story.follow()
             snapshots = snapshots.suffix(3) + [story.follower]
             let source = story.oneIn(8) ? story.leader : story.follower
-            positions = try positions.suffix(20) + [story.ask(source).feedPosition()]
+            positions = try positions.suffix(20) + [story.ask(source).feeds.feedPosition()]
             let rows = story.oneIn(4) ? story.pick(snapshots) : story.follower
             let (user, since) = (story.pick(story.users), story.pick(positions))
             let (ask, hint) = (story.ask(rows, story.lists), "seed \(seed), round \(round)")
-            try #require(try ask.cacheProblem(of: user, since: since) == nil, "\(hint)")
-            if ask.passesOverRows(of: user, since: since) { passedOver += 1 }
+            try #require(try ask.feeds.cacheProblem(of: user, since: since) == nil, "\(hint)")
+            if ask.feeds.passesOverRows(of: user, since: since) { passedOver += 1 }
             if story.oneIn(3) { try checkPages(ask, of: user, haveLeft: story.oneIn(4), hint) }
         }
         #expect(passedOver > 100, "the cache was hardly used")
@@ -32,12 +32,12 @@ import Testing
     private func checkPages(
         _ ask: ChatQueries<MemoryRows>, of user: UserID, haveLeft: Bool, _ hint: String
     ) throws {
-        var pages = [try ask.conversations(of: user, limit: 3, haveLeft: haveLeft)]
+        var pages = [try ask.list.conversations(of: user, limit: 3, haveLeft: haveLeft)]
         while let cursor = pages.last?.cursor {
             pages.append(
-                try ask.conversations(of: user, cursor: cursor, limit: 3, haveLeft: haveLeft))
+                try ask.list.conversations(of: user, cursor: cursor, limit: 3, haveLeft: haveLeft))
         }
-        let due = try ask.conversations(ever: user)
+        let due = try ask.exports.conversations(ever: user)
             .compactMap { try ask.conversation($0, asker: user) }
             .filter { $0.state.hasLeft == haveLeft }
             .map { ($0.activeAtMs, $0.state.conversation) }.sorted(by: >).map(\.1)
@@ -78,7 +78,7 @@ private struct Story {
         nowMs = oneIn(40) ? pick([nowMs - 3_600_000, nowMs + 3_600_000]) : nowMs + pick([0, 1, 9])
         try apply(try command(in: Make.conversation(1 + random.next() % 16)))
         let id = Make.conversation(1 + random.next() % 16)
-        guard let work = try ask(leader).feedWork(of: id) else { return }
+        guard let work = try ask(leader).feeds.feedWork(of: id) else { return }
         for one in work.touches { try apply(.feed(.touchFeed(user: one.user, touch: one.touch))) }
         try apply(.feed(.clearWork(conversation: id, work: .feeds, change: work.change)))
     }

@@ -43,10 +43,10 @@ import Testing
         _ = try world.run(sends)
         try world.change(anna, .delete(erasesMessages: true))
         for count in [100, 50, 1] {
-            _ = try world.run(world.ask.chores(of: anna, besides: [group]))
+            _ = try world.run(world.ask.chores.chores(of: anna, besides: [group]))
             #expect(world.told.compactMap(\.entry.body.target).count == count)
         }
-        #expect(try world.ask.chores(of: anna, besides: [group]) == [])
+        #expect(try world.ask.chores.chores(of: anna, besides: [group]) == [])
         // Somebody who came late, even twice, needs only one.
         let late = Make.user(3)
         for _ in 1...2 {
@@ -76,7 +76,7 @@ import Testing
         world.nowMs = try #require(try world.ask.account(anna).choreDueMs)
         try deleteAnna()
         try world.change(anna, .finishChores(dueMs: world.nowMs))
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: .max).users == [anna])
+        #expect(try world.ask.chores.usersWithChores(in: 3, nowMs: .max).users == [anna])
     }
 
     @Test("Chores wait for their time, unless a clock that was far ahead has set it")
@@ -85,7 +85,7 @@ import Testing
         try world.change(bert, .setWriters(.nobody))
         world.nowMs += 86_400_000
         try deleteAnna()
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs).users == [anna])
+        #expect(try world.ask.chores.usersWithChores(in: 3, nowMs: nowMs).users == [anna])
     }
 
     @Test("Chores that stay due do not hold up those behind them")
@@ -95,8 +95,8 @@ import Testing
         for user in users { try crowd.change(user, .setWriters(.nobody)) }
         // At time 0, they are due because they lie too far ahead.
         for nowMs in [0, crowd.nowMs + 60_000] {
-            let first = try crowd.ask.usersWithChores(in: 3, nowMs: nowMs)
-            let second = try crowd.ask.usersWithChores(in: 3, nowMs: nowMs, after: first.last)
+            let first = try crowd.ask.chores.usersWithChores(in: 3, nowMs: nowMs)
+            let second = try crowd.ask.chores.usersWithChores(in: 3, nowMs: nowMs, after: first.last)
             #expect(first.users.count == 64 && second.last == nil)
             #expect((first.users + second.users).sorted() == users.sorted())
         }
@@ -107,9 +107,9 @@ import Testing
         try world.run(
             .conversation(.changeMembers(conversation: group, by: anna, users: [anna], role: nil)))
         try world.workOff()
-        #expect(try world.ask.acquaintances(of: bert, among: [anna]) == [])
+        #expect(try world.ask.relations.acquaintances(of: bert, among: [anna]) == [])
         try deleteAnna()
-        #expect(try world.ask.acquaintances(of: bert, among: [anna]) == [anna])
+        #expect(try world.ask.relations.acquaintances(of: bert, among: [anna]) == [anna])
     }
 
     @Test("The link that an uploader was given ends with their account")
@@ -117,8 +117,8 @@ import Testing
         let record = BlobRecord(
             blob: Make.blob(1), contentHash: [1], uploader: anna, type: "a/b", size: 1)
         try world.run(.blob(.registerBlob(record)))
-        #expect(try world.ask.mayLoad(nil, record.blob))
+        #expect(try world.ask.blobs.mayLoad(nil, record.blob))
         try deleteAnna()
-        #expect(try !world.ask.mayLoad(nil, record.blob))
+        #expect(try !world.ask.blobs.mayLoad(nil, record.blob))
     }
 }

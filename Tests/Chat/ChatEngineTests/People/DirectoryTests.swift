@@ -71,7 +71,7 @@ import Testing
         let accounts = try parts(of: limit, shards.ask.accounts)
         #expect(accounts.joined().map(\.user.username) == (1...60).map { "user\($0)" }.sorted())
         #expect(accounts.count == (59 + limit) / limit)
-        let friends = try parts(of: limit) { try shards.ask.friends(of: asker, $0) }
+        let friends = try parts(of: limit) { try shards.ask.relations.friends(of: asker, $0) }
         #expect(friends.joined().map(\.user) == others.sorted())
         let groups = try parts(of: limit) { try shards.ask.groups($0, asker: asker) }
         #expect(groups.joined().map(\.id) == (10...68).map(Make.conversation).sorted())
@@ -88,7 +88,7 @@ import Testing
 
     @Test("A cursor does not lead into the list of somebody else", arguments: ["?", "", "AAAA"])
     func foreignCursor(cursor: String) throws {
-        let code = try refusal { try World().ask.blocks(of: asker, Listing(cursor: cursor)) }
+        let code = try refusal { try World().ask.relations.blocks(of: asker, Listing(cursor: cursor)) }
         #expect(code == .invalidArgument)
     }
 

@@ -22,7 +22,7 @@ import Testing
     }
 
     private func due(at nowMs: Milliseconds = .max) throws -> [Grant] {
-        try world.ask.dueGrants(in: 3, nowMs: nowMs).map(\.grant)
+        try world.ask.chores.dueGrants(in: 3, nowMs: nowMs).map(\.grant)
     }
 
     @Test("An account belongs to one subject, and has no device without a grant")
@@ -33,7 +33,7 @@ import Testing
         #expect(
             try world.change(user, .setPassword(credential: [2], keeping: nil)).code == .conflict)
         try world.change(.bind(Make.names.subject("anna"), to: user))
-        let bound = try ["anna", "other"].map { try world.ask.user(of: Make.names.subject($0)) }
+        let bound = try ["anna", "other"].map { try world.ask.admission.user(of: Make.names.subject($0)) }
         #expect(bound == [user, nil])
     }
 

@@ -38,9 +38,9 @@ import Testing
         let sent = try world.send("hello", by: guest, to: group)
         try world.change(guest, .finishChores(dueMs: 1_030_000))
         for nowMs in [world.nowMs, untilMs - 1] {
-            #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs).users == [])
+            #expect(try world.ask.chores.usersWithChores(in: 3, nowMs: nowMs).users == [])
         }
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: untilMs + 1).users == [guest])
+        #expect(try world.ask.chores.usersWithChores(in: 3, nowMs: untilMs + 1).users == [guest])
         world.nowMs = untilMs - 1
         #expect(try world.change(guest, .endGuest).code == .conflict)
         world.nowMs = untilMs
@@ -50,7 +50,7 @@ import Testing
         #expect(try world.ask.user(guest)?.displayName == "Gus")
         #expect(try world.text(group, sent.seq, asker: users[0]) == "hello")
         try world.change(guest, .finishChores(dueMs: untilMs + 30_000))
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: .max).users == [])
+        #expect(try world.ask.chores.usersWithChores(in: 3, nowMs: .max).users == [])
     }
 
     @Test("A guest inherits a group last, and cannot open it")

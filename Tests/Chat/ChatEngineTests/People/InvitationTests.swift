@@ -24,18 +24,18 @@ import Testing
     }
 
     private func works(_ id: InvitationID, for user: UserID? = nil) throws -> Bool {
-        try world.ask.validInvitation(id, for: user, nowMs: world.nowMs) != nil
+        try world.ask.admission.validInvitation(id, for: user, nowMs: world.nowMs) != nil
     }
 
     private func listed(by maker: UserID?) throws -> [InvitationID] {
-        try world.ask.invitations(by: maker, Listing(), nowMs: world.nowMs).items.map(
+        try world.ask.admission.invitations(by: maker, Listing(), nowMs: world.nowMs).items.map(
             \.invitation.id)
     }
 
     @Test("Each user takes one use, however often they try, also within one batch")
     mutating func uses() throws {
         let id = try invite { $0.uses = 2 }
-        let unused = try #require(try world.ask.invitation(id))
+        let unused = try #require(try world.ask.admission.invitation(id))
         let tries = [0, 0, 1, 2, 1].map { ServerChange.useInvitation(id, by: users[$0]) }
         let results = try world.run(tries.map { .people(.server($0)) })
         #expect(results.map(\.code) == [nil, nil, nil, .notFound, nil])
@@ -51,7 +51,7 @@ import Testing
         let id = try invite { ($0.uses, $0.expiresMs) = (0, 2_000_000) }
         world.nowMs = 1_999_999
         for user in users { try world.change(.useInvitation(id, by: user)) }
-        #expect(try works(id) && world.ask.invitation(id)?.used == 3)
+        #expect(try works(id) && world.ask.admission.invitation(id)?.used == 3)
         world.nowMs += 1
         #expect(try !works(id))
         #expect(try world.change(.useInvitation(id, by: users[0])) == .refused(.invitationOver))
@@ -79,7 +79,7 @@ import Testing
         try world.change(.letMembersInvite(true))
         let id = try invite(by: maker) { $0.conversation = group }
         _ = try invite(by: users[0])
-        let view = try world.ask.validInvitation(id, nowMs: world.nowMs)
+        let view = try world.ask.admission.validInvitation(id, nowMs: world.nowMs)
         #expect(view?.maker?.username == "user2" && view?.title == "group")
         #expect(try listed(by: maker) == [id])
         let ends: [Command] = [
@@ -148,6 +148,6 @@ import Testing
         #expect(try world.change(.setDefaultGroup(groups[0], true)) == .done)
         try world.change(.setDefaultGroup(groups[0], false))
         try world.change(.setDefaultGroup(groups[50], true))
-        #expect(try world.ask.defaultGroups() == groups[1...].sorted())
+        #expect(try world.ask.admission.defaultGroups() == groups[1...].sorted())
     }
 }

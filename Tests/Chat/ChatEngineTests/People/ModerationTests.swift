@@ -20,7 +20,7 @@ import Testing
     }
 
     private func owners() throws -> [String] {
-        try world.ask.summary(of: group).people.map(\.username)
+        try world.ask.inventory.summary(of: group).people.map(\.username)
     }
 
     @Test("Level 2 refuses the new commands, and the erasure of somebody who has left")
@@ -54,7 +54,7 @@ import Testing
     mutating func lateHeir() throws {
         world.level = .third
         try world.change(users[2], .setDisabled(true))
-        let heirs = try world.ask.heirs(of: users[0], in: group)
+        let heirs = try world.ask.deletion.heirs(of: users[0], in: group)
         try world.run(leave(users[1]))
         try world.run(.people(.leave(group, users[0], heirs: heirs)))
         #expect(try owners() == ["user4"])
@@ -66,7 +66,7 @@ import Testing
         imported.credential = []
         try world.run(.people(.admit(imported, Account())))
         let other = try world.group([users[0], imported.user, users[1]], number: 2)
-        #expect(try world.ask.heirs(of: users[0], in: other) == [users[1], imported.user])
+        #expect(try world.ask.deletion.heirs(of: users[0], in: other) == [users[1], imported.user])
     }
 
     @Test("The parts of a deletion's preview add up to what is erased")
@@ -84,7 +84,7 @@ import Testing
         var (sum, parts) = (DeletionPreview(), 0)
         repeat {
             sum.add(
-                try world.ask.deletionPreview(
+                try world.ask.deletion.deletionPreview(
                     of: users[0], erasesMessages: true, cursor: sum.cursor)
             )
             parts += 1

@@ -77,13 +77,13 @@ import Testing
         let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
         var next: [UInt8]?
         for count in [64, 64, 20] {
-            let found = try world.ask.unlistedUsers(slots: slots, from: next)
+            let found = try world.ask.oldData.unlistedUsers(slots: slots, from: next)
             #expect(found.users.count == count)
             _ = try world.run(found.users.map { .people(.account($0, .list)) })
             next = found.next
         }
         #expect(next == nil)
-        #expect(try world.ask.unlistedUsers(slots: slots, from: nil).users == [])
+        #expect(try world.ask.oldData.unlistedUsers(slots: slots, from: nil).users == [])
         for query in ["", "some"] {
             let found = try world.ask.accounts(Listing(query: query, limit: 200))
             #expect(found.items.map(\.user.id).sorted() == users[1...].sorted())

@@ -20,9 +20,9 @@ import Testing
     mutating func life() throws {
         let ids = [ReportID(high: 255, low: 9), ReportID(high: 256, low: 1)]
         for id in ids.reversed() { try world.change(.report(id, report)) }
-        #expect(try world.ask.reports(Listing()).items.map(\.id) == ids)
+        #expect(try world.ask.reports.reports(Listing()).items.map(\.id) == ids)
         try world.change(.closeReport(ids[0]))
-        let view = try #require(try world.ask.reports(Listing()).items.first)
+        let view = try #require(try world.ask.reports.reports(Listing()).items.first)
         #expect((view.id, view.reporter.id, view.user.id) == (ids[1], users[0], users[1]))
         #expect(view.reason == "rude" && view.entry?.seq == report.seq)
     }
@@ -31,11 +31,11 @@ import Testing
     mutating func copy(isClosed: Bool) throws {
         let id = ReportID(high: 255, low: 9)
         report.copy = Report.Copy(text: "forged", isQuoted: true)
-        report.copy = try world.ask.copy(for: report)
+        report.copy = try world.ask.reports.copy(for: report)
         try world.change(.report(id, report))
         try world.submit(.erase(report.seq), by: users[1], in: group)
-        #expect(try world.ask.reportView(id)?.copy?.text == "canary")
-        #expect(try world.ask.openReportCount() == 1)
+        #expect(try world.ask.reports.reportView(id)?.copy?.text == "canary")
+        #expect(try world.ask.reports.openReportCount() == 1)
         if isClosed { try world.change(.closeReport(id)) }
         for _ in 0..<(isClosed ? 0 : 30 * 72) {
             try #require(world.holds("canary".utf8))
@@ -43,14 +43,14 @@ import Testing
             try world.change(.expireReportCopies)
         }
         #expect(!world.holds("canary".utf8))
-        #expect(try world.ask.openReportCount() == (isClosed ? 0 : 1))
+        #expect(try world.ask.reports.openReportCount() == (isClosed ? 0 : 1))
     }
 
     @Test("An erasure just before the report leaves the reporter's quote")
     mutating func quoteOfErased() throws {
         try world.submit(.erase(report.seq), by: users[1], in: group)
         report.copy = Report.Copy(text: "canary", isQuoted: true)
-        let copy = try world.ask.copy(for: report)
+        let copy = try world.ask.reports.copy(for: report)
         #expect(copy?.text == "canary" && copy?.isQuoted == true)
     }
 

@@ -45,7 +45,7 @@ import Testing
     mutating func once() throws {
         #expect(try [50, 52, 52, 51].map { try signIn(step: $0) } == [wrong, .done, wrong, wrong])
         #expect(try [signIn(.hash([2])), signIn(.hash([2]))] == [.done, wrong])
-        #expect(try world.ask.secondFactor(of: user).spareCodesLeft == 1)
+        #expect(try world.ask.secondFactor.state(of: user).spareCodesLeft == 1)
         #expect(try world.ask.devices(user).count == 3)
     }
 

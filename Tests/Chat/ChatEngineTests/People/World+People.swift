@@ -23,7 +23,7 @@ extension World {
     @discardableResult
     mutating func doChores(of user: UserID, besides unlisted: [ConversationID] = []) throws -> Int {
         var rounds = 0
-        while try run(ask.chores(of: user, besides: unlisted)).contains(.done) {
+        while try run(ask.chores.chores(of: user, besides: unlisted)).contains(.done) {
             rounds += 1
             try #require(rounds < 20)
         }

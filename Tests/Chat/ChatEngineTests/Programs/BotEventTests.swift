@@ -19,7 +19,7 @@ import Testing
         var position: BotEvent.Position?
         while true {
             let news = try #require(
-                try world.ask.news(at: seat, after: position, limit: limit, nowMs: world.nowMs))
+                try world.ask.bots.news(at: seat, after: position, limit: limit, nowMs: world.nowMs))
             #expect(news.events.count <= limit)
             found = (found.events + news.events, found.late + news.lateCommands)
             position = news.end
@@ -60,10 +60,10 @@ import Testing
         }
         try move(99)
         try move(1)
-        #expect(try world.ask.seatsWithNews(of: seat.bot, after: nil, limit: 9).seats == [])
+        #expect(try world.ask.bots.seatsWithNews(of: seat.bot, after: nil, limit: 9).seats == [])
         let owed = try world.send("owed", by: ada, to: seat.conversation).seq
         try world.send("its own", by: seat.bot, to: seat.conversation)
-        #expect(try world.ask.seatsWithNews(of: nil, after: nil, limit: 9).seats == [seat])
+        #expect(try world.ask.bots.seatsWithNews(of: nil, after: nil, limit: 9).seats == [seat])
         #expect(try read(limit: 5).events.map(\.position.seq) == [owed])
     }
 }

@@ -12,7 +12,7 @@ import Testing
         try world.change(ada, .setOperator(true))
     }
 
-    private func hasToken(_ bot: UserID) throws -> Bool? { try world.ask.bot(bot)?.hasToken }
+    private func hasToken(_ bot: UserID) throws -> Bool? { try world.ask.programs.bot(bot)?.hasToken }
 
     @Test("The commands that trace and spare secrets need level 5, and come back from their bytes")
     mutating func level() throws {
@@ -33,7 +33,7 @@ import Testing
         }
         try world.change(ada, .setOperator(false))
         #expect(try world.ask.account(ada) == Account())
-        #expect(try world.ask.chores(of: ada, wasOperator: true).count == 1)
+        #expect(try world.ask.chores.chores(of: ada, wasOperator: true).count == 1)
     }
 
     @Test("A command cannot be attributed twice, so that decoding does not nest without end")

@@ -62,7 +62,7 @@ extension World {
         try world.run(
             .conversation(.changeMembers(conversation: group, by: ada, users: [bot], role: nil)))
         #expect(try bots() == [])
-        #expect(try world.ask.seatsWithNews(of: nil, after: nil, limit: 9).seats == [])
+        #expect(try world.ask.bots.seatsWithNews(of: nil, after: nil, limit: 9).seats == [])
     }
 
     @Test("A bot holds up no retention that ends when all have read")
@@ -74,9 +74,9 @@ extension World {
         try world.run(.retention(group, .choose(by: ada, choice)))
         let seq = try world.send("hello", by: ada, to: group).seq
         try world.run(.mark(conversation: group, user: ada, delivered: seq, read: seq))
-        #expect(try world.ask.readByAll(in: group) == nil)
+        #expect(try world.ask.retention.readByAll(in: group) == nil)
         try world.run(.mark(conversation: group, user: bea, delivered: seq, read: seq))
-        #expect(try world.ask.readByAll(in: group) == seq)
+        #expect(try world.ask.retention.readByAll(in: group) == seq)
     }
 
     @Test("Programs own no group, and leave it with its last person")

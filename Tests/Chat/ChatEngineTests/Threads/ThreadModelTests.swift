@@ -119,17 +119,17 @@ import Testing
 
     private mutating func expire() throws {
         world.nowMs += 15 * 60_000
-        let read = try world.ask.readByAll(in: room) ?? 0
+        let read = try world.ask.retention.readByAll(in: room) ?? 0
         for due in users.map(model.due) {
             try #require((due.messages + due.replies + due.replyMentions).allSatisfy { $0 > read })
         }
         _ = try world.run(
-            world.ask.dueRanges(in: room, received: read, wallMs: world.nowMs).map(\.command))
+            world.ask.retention.dueRanges(in: room, received: read, wallMs: world.nowMs).map(\.command))
     }
 
     private func checkThatCountsLeadSomewhere(_ user: UserID, _ hint: Comment) throws {
         let due = model.due(user)
-        let listed = try #require(try world.ask.unreadThreads(in: room, asker: user)).threads
+        let listed = try #require(try world.ask.threads.unreadThreads(in: room, asker: user)).threads
         let seqs = due.replies + due.replyMentions
         #expect(
             Set(listed.map(\.root))
@@ -138,11 +138,11 @@ import Testing
             listed.reduce(0) { $0 + ($1.isFollowing ? Int($1.unread) : 0) } == due.replies.count,
             hint)
         for seq in seqs {
-            let page = try world.ask.thread(
+            let page = try world.ask.threads.thread(
                 seq, in: room, asker: user, anchor: .around(seq), limit: 1)
             #expect(page?.entries.map(\.seq) == [seq], hint)
         }
-        let mentions = try world.ask.mentions(in: room, asker: user, limit: 200, areUnread: true)
+        let mentions = try world.ask.mentions.mentions(in: room, asker: user, limit: 200, areUnread: true)
         #expect(mentions?.unread == (due.mentions + due.replyMentions).sorted(), hint)
         var cleared = world
         cleared.engine = ChatEngine(shard: world.engine.shard, limits: world.limits)
@@ -187,7 +187,7 @@ import Testing
         }
         for root in roots.sorted().suffix(3) {
             let found = try walk(isReversed: root % 2 == 0) {
-                try world.ask.thread(root, in: room, asker: user, anchor: $0, limit: 2)
+                try world.ask.threads.thread(root, in: room, asker: user, anchor: $0, limit: 2)
             }
             #expect(found.map(\.seq) == replies(to: root), hint)
         }

@@ -60,7 +60,7 @@ import Testing
         }
         #expect(try world.counts(of: ben, in: group) == [0, 0, 1, 0])
         #expect(try world.counts(of: cleo, in: group) == [0, 0, 0, 0])
-        #expect(try world.ask.threads(of: [root], in: group, asker: cleo).map(\.unread) == [2])
+        #expect(try world.ask.threads.threads(of: [root], in: group, asker: cleo).map(\.unread) == [2])
         try world.mark(.thread(root, read: answer, isFollowing: nil), by: ben, in: group)
         #expect(
             world.events.contains {
@@ -95,10 +95,10 @@ import Testing
             .conversation(.changeMembers(conversation: group, by: ann, users: [dan], role: .member))
         )
         #expect(throws: Stop.self) { try world.reply(to: root, by: dan, in: group) }
-        #expect(try refusal { try world.ask.thread(root, in: group, asker: dan) } == .notFound)
+        #expect(try refusal { try world.ask.threads.thread(root, in: group, asker: dan) } == .notFound)
         let seen = try world.reply(to: root, by: cleo, in: group)
         let own = try world.reply(to: root, by: dan, in: group)
-        let page = try #require(try world.ask.thread(root, in: group, asker: dan))
+        let page = try #require(try world.ask.threads.thread(root, in: group, asker: dan))
         #expect(page.root == nil && page.entries.map(\.seq) == [seen, own])
         #expect(page.threads.map(\.writers) == [[dan, cleo]])
     }
@@ -119,7 +119,7 @@ import Testing
             }
             try world.mark(.thread(root, read: .max, isFollowing: nil), by: ben, in: group)
             let ask = ChatQueries(CountedRows(world.rows))
-            #expect(try ask.thread(root, in: group, asker: ben, limit: 5)?.entries.count == 5)
+            #expect(try ask.threads.thread(root, in: group, asker: ben, limit: 5)?.entries.count == 5)
             #expect(
                 try ask.page(of: group, asker: ben, hasReplies: false)?.entries.last?.seq == root)
             return ask.view.count
@@ -175,7 +175,7 @@ import Testing
             #expect(try rows(offline.queries.view, prefixes) == whole && whole.count == 6)
         }
         try world.run(.people(.delete(group, by: ann)))
-        while let step = try world.ask.duePurge(of: group) { try world.run(step.command) }
+        while let step = try world.ask.retention.duePurge(of: group) { try world.run(step.command) }
         let marks = [KeySchema.threadMarks(group, root), KeySchema.followed(group, ben)]
         // The newest run holds nothing but seqs, and stays like the head.
         #expect(try rows(world.rows, prefixes + marks).count == 1)
@@ -193,7 +193,7 @@ import Testing
         }
         for _ in 0..<2 { try world.run(.imported(group, .messages(messages))) }
         #expect(
-            try world.ask.threads(of: [root + 1], in: group, asker: ben).map(\.replyCount) == [2])
+            try world.ask.threads.threads(of: [root + 1], in: group, asker: ben).map(\.replyCount) == [2])
         #expect(try world.counts(of: ben, in: group) == [1, 0, 0, 0])
         try world.reply(to: root + 1, by: ann, in: group)
         #expect(try world.counts(of: ben, in: group) == [1, 0, 1, 0])

@@ -44,7 +44,7 @@ struct UnlistedConversationsTests {
         let node = try #require(world.node)
         let own = node.names.newPair(ann.user, bob.user)
         let queries = ChatQueries(ClusterRows(node.store.tree.snapshot(), in: .unknown))
-        #expect(try queries.hasFeedWork(own), "the mark is still to be worked off")
+        #expect(try queries.search.hasFeedWork(own), "the mark is still to be worked off")
         let unlisted = UnlistedConversations()
         #expect(try unlisted.look().all(queries, nowNs: 1).conversations == [own])
         unlisted.note((1...4_096).map { Self.work($0) })

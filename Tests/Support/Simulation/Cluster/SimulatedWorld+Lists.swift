@@ -27,12 +27,14 @@ extension SimulatedWorld {
             var requests: [SourceRequest] = []
             repeat {
                 for request in requests { try? view.remote?.take(nil, to: request) }
-                if let problem = try? rows.cacheProblem(of: user, since: position) {
+                if let problem = try? rows.feeds.cacheProblem(of: user, since: position) {
                     verdict.fail(.streams, "node \(member.number): \(problem)")
                 }
                 requests = view.remote?.takeRequests() ?? []
             } while !requests.isEmpty
-            if rows.passesOverRows(of: user, since: position) { marks.reach(.resumedFromMemory) }
+            if rows.feeds.passesOverRows(of: user, since: position) {
+                marks.reach(.resumedFromMemory)
+            }
         }
     }
 }

@@ -49,7 +49,7 @@ extension SimulatedWorld {
             guard let store = member.node?.store, store.tree.isQuiet else { continue }
             let rows = ChatQueries(store.tree.snapshot())
             for shard in shards {
-                guard let level = try? rows.level(of: UInt16(shard)) else { continue }
+                guard let level = try? rows.cluster.level(of: UInt16(shard)) else { continue }
                 if let known = levels[shard], level > known { marks.reach(.levelRose) }
                 levels[shard] = max(levels[shard] ?? .first, level)
             }
@@ -254,7 +254,7 @@ extension SimulatedWorld {
         for member in members {
             guard let queries = member.rows else { return "node \(member.number) is down" }
             for person in people {
-                switch Result(catching: { try queries.feedProblem(of: person) }) {
+                switch Result(catching: { try queries.feeds.feedProblem(of: person) }) {
                 case .success(let problem?): return "node \(member.number): \(problem)"
                 case .failure(TreeError.notHeld):
                     return "no holder shows what node \(member.number) lacks"

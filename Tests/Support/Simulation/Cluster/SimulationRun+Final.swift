@@ -79,7 +79,7 @@ extension SimulationRun {
         }
         world.compareRows()
         for member in world.members {
-            guard let row = try? member.rows?.misplacedTableRow() else { continue }
+            guard let row = try? member.rows?.cluster.misplacedTableRow() else { continue }
             world.verdict.fail(.ownership, "node \(member.number): \(row)")
         }
         checkMaps()

@@ -81,7 +81,7 @@ final class FileChecker: @unchecked Sendable {
         return blobs.first { blob in
             let name = BlobName.file(blob).hash
             return node.blobs.contains(name) && member.node?.blobs.contains(name) != true
-                && (try? witness.rows?.fate(blob))?.isKept == true
+                && (try? witness.rows?.blobs.fate(blob))?.isKept == true
         }
     }
 
@@ -145,7 +145,7 @@ final class FileChecker: @unchecked Sendable {
     /// called kept must stay until the grace has passed, whatever is erased meanwhile.
     func followBackup(on member: SimulatedMember) {
         guard let node = member.node, node.store.tree.isQuiet, !node.awaitsChild else { return }
-        guard let rows = member.rows, let times = try? rows.innerTimes() else { return }
+        guard let rows = member.rows, let times = try? rows.blobs.innerTimes() else { return }
         followDueFiles(rows, times)
         func nowMs(_ blob: BlobID) -> Milliseconds { times[rows.shards.place(of: blob.slot)] }
         // A backup reads a file that has moved from another node.
@@ -162,7 +162,8 @@ final class FileChecker: @unchecked Sendable {
         if backup.files.isEmpty {
             backup.files = blobs.suffix(8)
                 .filter {
-                    stored.contains(BlobName.file($0).hash) && (try? rows.fate($0))?.isKept == true
+                    stored.contains(BlobName.file($0).hash)
+                        && (try? rows.blobs.fate($0))?.isKept == true
                 }
                 .map { ($0, nowMs($0) + node.configuration.media.graceMs) }
         }
@@ -174,7 +175,7 @@ final class FileChecker: @unchecked Sendable {
     private func followDueFiles(_ rows: ChatQueries<ModelRows>, _ times: [Milliseconds]) {
         if rows.shards.splits.isEmpty { return }
         for blob in blobs.suffix(16) {
-            guard let fate = try? rows.fate(blob) else { continue }
+            guard let fate = try? rows.blobs.fate(blob) else { continue }
             if case .due(let dueMs) = fate.state, dueMs.count < times.count,
                 times.max() ?? 0 < dueMs.min() ?? 0
             {
@@ -211,8 +212,8 @@ final class FileChecker: @unchecked Sendable {
                 }
                 let isOnDisk = marks.contains(content.number) && !needed.contains(content.number)
                 guard bytes != nil || isOnDisk else { continue }
-                let fate = (try? member.rows?.fate(blob)).map { "\($0.state)" } ?? "unknown"
-                let times = (try? member.rows?.innerTimes()) ?? []
+                let fate = (try? member.rows?.blobs.fate(blob)).map { "\($0.state)" } ?? "unknown"
+                let times = (try? member.rows?.blobs.innerTimes()) ?? []
                 return Violation(
                     invariant: .erasure,
                     text: "nothing shows \(blob), but its bytes stay on node \(member.number); "
@@ -225,14 +226,14 @@ final class FileChecker: @unchecked Sendable {
     /// The files that are kept, each with the step of its fate.
     func keptFiles(in rows: ChatQueries<ModelRows>) throws -> [BlobID: UInt64] {
         try blobs.reduce(into: [:]) { kept, blob in
-            if let fate = try rows.fate(blob), fate.isKept { kept[blob] = fate.step }
+            if let fate = try rows.blobs.fate(blob), fate.isKept { kept[blob] = fate.step }
         }
     }
 
     /// Counts what the rows say has happened to files.
     func noteFates() {
         guard let rows = world.members.first?.rows else { return }
-        for fate in blobs.compactMap({ try? rows.fate($0) }) {
+        for fate in blobs.compactMap({ try? rows.blobs.fate($0) }) {
             if fate.state == .deleted { world.marks.reach(.fileDeleted) }
             if fate.step > (fate.isKept ? 1 : 4) { world.marks.reach(.filePardoned) }
         }

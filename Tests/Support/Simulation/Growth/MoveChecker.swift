@@ -79,7 +79,7 @@ final class MoveChecker: @unchecked Sendable {
 
     private func checkDrop(of blob: BlobID, by node: NodeNumber) {
         let fates = world.members.compactMap(\.rows).map { rows in
-            Result { try rows.fate(blob) }
+            Result { try rows.blobs.fate(blob) }
         }
         guard world.files.bytes(of: blob) != nil,
             (try? fates.allSatisfy { try $0.get()?.isKept != false }) == true

@@ -86,7 +86,7 @@ extension SimulationRun {
 
     /// A change that the parent made behind the split would be missing from feeds.
     private func checkTurn(of room: ConversationID, on member: SimulatedMember) {
-        guard (try? member.rows?.isAheadOfShard(room)) == true else { return }
+        guard (try? member.rows?.cluster.isAheadOfShard(room)) == true else { return }
         world.verdict.fail(.ownership, "\(room) was changed by a shard that does not own it")
     }
 }

@@ -26,7 +26,7 @@ final class Splitter: @unchecked Sendable {
     var isAtRest: Bool {
         world.members.allSatisfy { member in
             world.noteSplits(of: member)
-            return (try? member.rows?.nextSplitStep() == nil) == true
+            return (try? member.rows?.cluster.nextSplitStep() == nil) == true
         }
     }
 

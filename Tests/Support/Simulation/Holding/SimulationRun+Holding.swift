@@ -33,7 +33,7 @@ extension SimulationRun {
                         answer($0.map(\.changed))
                     }
                 } model: {
-                    try $0.changes(for: user, since: .start).changed
+                    try $0.feeds.changes(for: user, since: .start).changed
                 }
                 for haveLeft in [false, true] { compareList(of: identity, haveLeft, on: member) }
                 for room in town.rooms where room.residents.contains(user) {
@@ -57,7 +57,7 @@ extension SimulationRun {
                     ConversationCalls.listConversations, (haveLeft, cursor, 2), by: identity,
                     answer: $1)
             } model: {
-                try $0.conversations(
+                try $0.list.conversations(
                     of: identity.user, cursor: cursor, limit: 2, haveLeft: haveLeft)
             }
             next = page?.cursor

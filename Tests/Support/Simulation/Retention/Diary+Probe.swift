@@ -11,7 +11,9 @@ extension Diary {
     /// Shows the checker one node's logs. Nil when they cannot be read now.
     @discardableResult
     func look(at member: SimulatedMember) -> [[ChatModel.Entry]]? {
-        guard let rows = rows(of: member), let times = try? rows.innerTimes() else { return nil }
+        guard let rows = rows(of: member), let times = try? rows.blobs.innerTimes() else {
+            return nil
+        }
         return try? rooms.map { room in
             let shard = rows.shards.shard(of: room.slot)
             let innerMs = times[rows.shards.place(of: room.slot)]
@@ -25,7 +27,7 @@ extension Diary {
             }
             let expired = world.marks.count(.expired)
             checker.saw(log, innerMs: innerMs, in: "node \(member.number)")
-            if OldRules(try rows.cluster.level(of: UInt16(shard))).hasOneTime { return log }
+            if OldRules(try rows.cluster.cluster.level(of: UInt16(shard))).hasOneTime { return log }
             check(innerMs, of: shard, on: member)
             if world.marks.count(.expired) > expired, try rows.stampMs(of: UInt16(shard)) != innerMs
             {
@@ -38,7 +40,7 @@ extension Diary {
     /// The newest inner time that a replica of a conversation's shard has applied.
     func innerMs(of room: ConversationID) -> Milliseconds {
         world.members.compactMap(rows).compactMap {
-            try? $0.innerTimes()[$0.shards.place(of: room.slot)]
+            try? $0.blobs.innerTimes()[$0.shards.place(of: room.slot)]
         }.max() ?? 0
     }
 

@@ -40,7 +40,7 @@ extension Difference<[UInt8]?> {
     /// The uploader's own link to a file ends when a message that showed the file is erased.
     func keepRetired() throws {
         let blob: BlobID = KeyPart.owner(of: key)
-        guard try rows.queries.blob(blob) != nil else { return }
+        guard try rows.queries.blobs.blob(blob) != nil else { return }
         try keep(nil, .erasure) { try BlobRules($0).retireBlob(blob) }
     }
 

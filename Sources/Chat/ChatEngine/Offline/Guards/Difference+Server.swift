@@ -5,7 +5,7 @@ import LSMTree
 
 extension Difference<[UInt8]?> {
     func keepKey() throws {
-        let older = try rows.queries.clusterKey()
+        let older = try rows.queries.cluster.clusterKey()
         guard var kept = try newer.map({ try ClusterKey(decoding: $0) }),
             kept.number >= older?.number ?? 0
         else { return }

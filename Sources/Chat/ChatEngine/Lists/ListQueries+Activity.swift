@@ -1,0 +1,75 @@
+import ChatModel
+import LSMTree
+
+/// The time by which a conversation is ordered in a member's list.
+extension ListQueries {
+    /// The time of the newest message or of the member's joining, whichever is later. For a former
+    /// member, it is the time when they left.
+    ///
+    /// For a present member it is never later than the head's time. So a list can pass over most
+    /// conversations without reading their entries.
+    func activeAtMs(
+        _ conversation: ConversationID, _ head: HeadRow, _ member: MemberRow, _ times: ShownTimes
+    ) throws -> Milliseconds {
+        func time(of seq: EntrySequence) throws -> Milliseconds {
+            times.shown(try view.existingEntry(conversation, seq).entry.atMs, of: seq)
+        }
+        if let left = member.left { return try time(of: left.seq) }
+        let headMs = times.shown(head.lastAtMs, of: head.seq)
+        guard head.seq >= member.joinedSeq else { return headMs }
+        try prefetchActivity(conversation, head, member)
+        let newest = try view.newestMessage(conversation, head)
+        let messageMs = newest.map { times.shown($0.atMs, of: $0.seq) } ?? 0
+        if messageMs >= headMs { return headMs }
+        return min(max(messageMs, try time(of: member.joinedSeq)), headMs)
+    }
+
+    /// Fetches the entries among which the search for the last message nearly always ends.
+    private func prefetchActivity(
+        _ conversation: ConversationID, _ head: HeadRow, _ member: MemberRow
+    ) throws {
+        if chat.isLocal(conversation.slot) { return }
+        if case .message = try view.existingEntry(conversation, head.seq).entry.body { return }
+        try chat.prefetch([
+            (head.seq - min(head.seq, 64))...head.seq, member.joinedSeq...member.joinedSeq,
+        ]) {
+            try view.scanEntries(conversation, $0) { _ in true }
+        }
+    }
+}
+
+extension RowView {
+    /// The last message, erased or not, and its time. An import of older messages does not take
+    /// that time back.
+    func newestMessage(
+        _ conversation: ConversationID, _ head: HeadRow
+    ) throws -> (seq: EntrySequence, atMs: Milliseconds)? {
+        guard head.m > 0 else { return nil }
+        var entry = try existingEntry(conversation, head.seq).entry
+        if case .message = entry.body {
+            if entry.atMs == head.lastAtMs { return (entry.seq, entry.atMs) }
+        } else {
+            entry = try existingEntry(conversation, seqOfLastMessage(conversation, head)).entry
+        }
+        let imports: ImportsRow? = try row(.conversations, KeySchema.imports(conversation))
+        guard let imports, imports.lastSeq == entry.seq else { return (entry.seq, entry.atMs) }
+        return (entry.seq, max(entry.atMs, imports.latestAtMs))
+    }
+
+    /// Each entry counts the messages so far, so the last message is the first entry with the
+    /// head's count. It is usually near the head: the search doubles its steps back, then bisects.
+    private func seqOfLastMessage(
+        _ conversation: ConversationID, _ head: HeadRow
+    ) throws -> EntrySequence {
+        var (low, high, step) = (head.m, head.seq, EntrySequence(1))
+        while low < high {
+            step = min(step, (high - low + 1) / 2)
+            if try messageNumber(conversation, at: high - step) == head.m {
+                (high, step) = (high - step, step * 2)
+            } else {
+                low = high - step + 1
+            }
+        }
+        return high
+    }
+}
