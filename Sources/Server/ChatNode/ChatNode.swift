@@ -232,7 +232,9 @@ package final class ChatNode: Sendable {
         let held = shards.map.all.filter { shards.isLocal($0) && !down.contains($0) }
         let floor = configuration.newestLevel.floor
         guard
-            case .success(let old) = shards.attempt({ try $0.oldData.unraised(among: held, below: floor) })
+            case .success(let old) = shards.attempt({
+                try $0.oldData.unraised(among: held, below: floor)
+            })
         else { return false }
         old.forEach(store.beat)
         return old.isEmpty

@@ -30,7 +30,9 @@ package final class SettingsExchange: Sendable {
     package func read() {
         if cluster.isAlone { return }
         stored.withLock { stored in
-            guard case .success(let all) = shards.attempt({ try $0.cluster.nodeSettings() }) else { return }
+            guard case .success(let all) = shards.attempt({ try $0.cluster.nodeSettings() }) else {
+                return
+            }
             let staying = cluster.map.staying
             stored = all.first { $0.node == cluster.node }
             rules.set(others: all.filter { $0.node != cluster.node && staying.contains($0.node) })

@@ -102,7 +102,8 @@ package struct StartCheck {
         }
         let held = found.owners.map.all.filter { !found.owners.vacant.contains($0) }
         let level =
-            try held.map { try ChatQueries(found.rows).cluster.level(of: UInt16($0)) }.max() ?? .first
+            try held.map { try ChatQueries(found.rows).cluster.level(of: UInt16($0)) }.max()
+            ?? .first
         // An older program must not go on with rows that it takes for something else.
         guard level <= newest else { throw StartFailure("\(directory): \(LaterRelease())") }
         // An entry that needs a damaged table would stop the node after it had begun to write.

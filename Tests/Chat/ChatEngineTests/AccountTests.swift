@@ -131,7 +131,8 @@ import Testing
         try world.workOff()
         #expect(try world.ask.blobs.mayAttach(users[0], record.blob))
         #expect(try world.ask.blobs.mayAttach(users[1], record.blob))
-        #expect(try !world.ask.blobs.mayAttach(users[2], record.blob), "it was shown below the floor")
+        #expect(
+            try !world.ask.blobs.mayAttach(users[2], record.blob), "it was shown below the floor")
         #expect(try !world.ask.blobs.mayAttach(users[3], record.blob))
     }
 }

@@ -228,7 +228,9 @@ import Testing
         }
         #expect(try world.ask.relations.contacts(of: users[0], among: all) == Set(users[0...1]))
         #expect(try world.ask.relations.contacts(of: users[3], among: all) == Set(users[1...3]))
-        #expect(try world.ask.relations.contacts(of: users[4], among: all.subtracting([users[4]])).isEmpty)
+        #expect(
+            try world.ask.relations.contacts(of: users[4], among: all.subtracting([users[4]]))
+                .isEmpty)
     }
 
     @Test("Asking for many strangers goes through one's conversations once")
@@ -259,7 +261,8 @@ import Testing
         conversations.sort()
         let all = Slot(rawValue: 0)...Slot(rawValue: 0x3FFF)
         let first = try world.ask.feeds.conversationsWithWork(slots: all, limit: 4)
-        let rest = try world.ask.feeds.conversationsWithWork(slots: all, after: first.last, limit: 9)
+        let rest = try world.ask.feeds.conversationsWithWork(
+            slots: all, after: first.last, limit: 9)
         #expect(first + rest == conversations)
         let slot = conversations[3].slot
         let one = try world.ask.feeds.conversationsWithWork(slots: slot...slot, limit: 9)

@@ -23,8 +23,11 @@ import Testing
         let rows = CountedRows(world.rows)
         let ask = ChatQueries(rows, lists: world.lists, shards: ShardMap(only: 3))
         #expect(try ask.feeds.changes(for: user, since: position).changed.count == 1)
-        #expect(try ask.list.conversations(of: user, limit: 5).items[0].state.conversation == groups[0])
-        #expect(try ask.search.reach(of: user, besides: []).spans.map(\.conversation) == groups.sorted())
+        #expect(
+            try ask.list.conversations(of: user, limit: 5).items[0].state.conversation == groups[0])
+        #expect(
+            try ask.search.reach(of: user, besides: []).spans.map(\.conversation) == groups.sorted()
+        )
         return rows.count
     }
 }

@@ -14,7 +14,8 @@ import Testing
             try world.send("hello", by: users[0], to: newer)
             try world.workOff()
             for user in users[..<2] {
-                let listed = try world.ask.list.conversations(of: user).items.map(\.state.conversation)
+                let listed = try world.ask.list.conversations(of: user).items.map(
+                    \.state.conversation)
                 #expect(listed == [newer, older])
             }
         }

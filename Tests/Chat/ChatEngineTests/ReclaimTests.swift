@@ -27,7 +27,9 @@ import Testing
     private mutating func step(afterMs: Milliseconds = 0) throws -> BlobFate.State? {
         world.nowMs += afterMs
         _ = try world.run([])
-        guard var fate = try world.ask.blobs.verdicts(unsentMs: 60_000).first?.fate else { return nil }
+        guard var fate = try world.ask.blobs.verdicts(unsentMs: 60_000).first?.fate else {
+            return nil
+        }
         if fate.state == .due([]) { fate.state = .due([world.nowMs + 20_000]) }
         #expect(try world.run(.blob(.setFate(file.blob, fate))) == .done)
         return fate.state
@@ -71,7 +73,9 @@ import Testing
                 try world.run(.blob(.setFate(blob, fate)))
             }
         }
-        #expect(try blobs.filter { try world.ask.blobs.fate($0)?.isKept == true } == Array(blobs[..<30]))
+        #expect(
+            try blobs.filter { try world.ask.blobs.fate($0)?.isKept == true } == Array(blobs[..<30])
+        )
         #expect(try blobs[30...].allSatisfy { try world.ask.blobs.blob($0) == nil })
     }
 
@@ -116,7 +120,8 @@ import Testing
         world = World()
         world.level = .first
         try world.run(.blob(.registerBlob(file)))
-        #expect(try world.ask.blobs.usage(of: ann) == 0 && world.ask.blobs.mayAttach(ann, file.blob))
+        #expect(
+            try world.ask.blobs.usage(of: ann) == 0 && world.ask.blobs.mayAttach(ann, file.blob))
         world.level = .newest
         #expect(try step(afterMs: 600_000) == .kept(sinceMs: world.nowMs))
         #expect(try world.ask.blobs.usage(of: ann) == 70 && step() == nil)

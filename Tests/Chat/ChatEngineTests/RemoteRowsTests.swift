@@ -180,7 +180,9 @@ import Testing
         let (lost, user) = (try group(in: 4), users[1])
         let others = groups.filter { map.shard(of: $0.slot) != 4 }.sorted()
         #expect(throws: RemoteError.silent) { try self.ask { try $0.isMember(user, of: lost) } }
-        #expect(throws: RemoteError.silent) { try self.ask { try $0.exports.conversations(ever: user) } }
+        #expect(throws: RemoteError.silent) {
+            try self.ask { try $0.exports.conversations(ever: user) }
+        }
         let list = try ask { try $0.list.conversations(of: user, limit: 50) }
         #expect(list.isPartial && list.items.map(\.state.conversation).sorted() == others)
         let changes = try ask { try $0.feeds.changes(for: user, since: .start) }

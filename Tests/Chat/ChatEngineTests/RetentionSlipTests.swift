@@ -33,7 +33,8 @@ import Testing
     }
 
     private func isDue(in conversation: ConversationID) throws -> Bool {
-        try !world.ask.retention.dueRanges(in: conversation, received: 0, wallMs: world.nowMs).isEmpty
+        try !world.ask.retention.dueRanges(in: conversation, received: 0, wallMs: world.nowMs)
+            .isEmpty
     }
 
     @Test mutating func aStricterPolicyWaitsWhileTheEarlierOneGoesOn() throws {

@@ -24,7 +24,8 @@ import Testing
     }
 
     private func due(received: EntrySequence = 0) throws -> [Command] {
-        try world.ask.retention.dueRanges(in: group, received: received, wallMs: world.nowMs).map(\.command)
+        try world.ask.retention.dueRanges(in: group, received: received, wallMs: world.nowMs).map(
+            \.command)
     }
 
     private mutating func sweep(received: EntrySequence = 0) throws {
@@ -145,7 +146,8 @@ import Testing
         for (minutes, count) in [(23 * 60, 0), (61, 1)] {
             try pass(minutes: minutes)
             #expect(
-                try world.ask.retention.dueRanges(in: pair, received: 0, wallMs: world.nowMs).count == count)
+                try world.ask.retention.dueRanges(in: pair, received: 0, wallMs: world.nowMs).count
+                    == count)
         }
     }
 

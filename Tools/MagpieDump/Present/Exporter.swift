@@ -21,7 +21,9 @@ struct Exporter {
 
     func exportAll() throws {
         if let reader {
-            for id in try rows.queries.exports.conversations(ever: reader).showingProgress("exporting") {
+            for id in try rows.queries.exports.conversations(ever: reader).showingProgress(
+                "exporting")
+            {
                 _ = export(id)
             }
             return
@@ -38,7 +40,9 @@ struct Exporter {
     /// Returns false when there is no such conversation.
     func export(_ id: ConversationID) -> Bool {
         do {
-            guard let head = try rows.queries.exports.exportHead(of: id, for: reader) else { return false }
+            guard let head = try rows.queries.exports.exportHead(of: id, for: reader) else {
+                return false
+            }
             write(head.line)
             var member: UserID?
             repeat {
@@ -59,7 +63,8 @@ struct Exporter {
         var (last, limit): (EntrySequence?, Int) = (0, pageMax)
         while let seq = last {
             do {
-                let page = try queries.exports.exportMessages(of: id, for: reader, after: seq, limit: limit)
+                let page = try queries.exports.exportMessages(
+                    of: id, for: reader, after: seq, limit: limit)
                 write(try page.messages.map(line).joined())
                 (last, limit) = (page.last, min(limit * 2, pageMax))
             } catch {

@@ -161,7 +161,8 @@ struct MessageTrace {
 
     private func searchVolumes(for blob: BlobID, _ found: Found) throws {
         guard places.has(rows.data + "/blobs") else { return }
-        let names = [BlobName.file(blob).hash] + (try rows.queries.blobs.blob(blob)?.formerNames ?? [])
+        let names =
+            [BlobName.file(blob).hash] + (try rows.queries.blobs.blob(blob)?.formerNames ?? [])
         try BlobInspector(places: places, report: report).eachVolume(rows.data + "/blobs") {
             path, volume in
             for (hash, location) in volume.blobs where names.contains(hash) {

@@ -75,7 +75,8 @@ extension Applier {
             rows.put(.media, KeySchema.shown(conversation, blob, at: entry.seq), [])
         }
         if !old.lacksMentionIndex, !content.isOnlyText {
-            try index(rows.mentioned(in: entry, message), mentionedIn: entry, by: entry.seq)
+            try index(
+                MentionRow.mentioned(rows, in: entry, message), mentionedIn: entry, by: entry.seq)
             try ThreadIndex(rows, conversation).addAndFollow(entry, head, isImported: false)
             if !old.lacksThreads, let seq = content.replyTo ?? message.content.thread?.root {
                 try markMention(at: seq, of: author.user, member, in: conversation, head)
@@ -265,7 +266,7 @@ extension Applier {
         guard isPinned == isRemoved else { return false }
         if isRemoved {
             rows.delete(.conversations, key)
-        } else if try rows.pins(conversation).count < Self.pinsMax {
+        } else if try ConversationRules.pins(rows, conversation).count < Self.pinsMax {
             rows.put(.conversations, key, [])
         } else {
             throw ServiceError(.conflict, "a conversation has at most \(Self.pinsMax) pins")

@@ -66,7 +66,7 @@ package struct ChatEngine {
         if stamp != last { rows.put(.meta, stampKey, stamp) }
         let applier = Applier(
             rows: rows, shard: shard, limits: limits, stamp: stamp, audiences: audiences)
-        applier.splits = try splits ?? rows.splits(of: shard)
+        applier.splits = try splits ?? SplitsRow.read(rows, of: shard)
         (applier.accountSlots, applier.isOnlyCopy) = (accountSlots, isOnlyCopy)
         // Until the batch is through, the engine has no cache: a throw leaves nothing half told.
         forgetCaches()

@@ -6,7 +6,7 @@ import LSMTree
 /// over the rows finds out.
 extension BlobQueries {
     /// Nil for an unknown blob, and for one of level 1 that was not taken up yet.
-    package func fate(_ blob: BlobID) throws -> BlobFate? { try view.fate(blob) }
+    package func fate(_ blob: BlobID) throws -> BlobFate? { try BlobRules.fate(view, blob) }
 
     /// Bytes of a user's uploads that are not deleted.
     package func usage(of user: UserID) throws -> UInt64 {
@@ -34,14 +34,14 @@ extension BlobQueries {
         func time(_ shard: UInt16) throws -> Milliseconds {
             try view.row(.meta, KeySchema.stamp(shard: shard), StampRow.self)?.innerMs ?? 0
         }
-        try chat.prefetch(dataShards, time)
+        try chat.prefetch(chat.dataShards, time)
         #if PlantedBugs
             if PlantedBug.reclaimOnSilence.isOn {
                 let known = try dataShards.map { shard in try unlessSilent { try time(shard) } }
                 return known.map { $0 ?? known.compactMap(\.self).max() ?? 0 }
             }
         #endif
-        return try dataShards.map(time)
+        return try chat.dataShards.map(time)
     }
 
     /// Visits the record of every blob, but for those of some remote shards.
@@ -83,7 +83,9 @@ extension BlobQueries {
         }
         try visitBlobs { record in
             guard verdicts.count < limit else { return }
-            let (fate, isShown) = (try view.fate(record.blob), shown.mayContain(record.blob))
+            let (fate, isShown) = (
+                try BlobRules.fate(view, record.blob), shown.mayContain(record.blob)
+            )
             if isShown, !shown.isExact, fate?.isKept == false {
                 if doubted.count < limit { doubted[record.blob] = false }
             } else {
@@ -94,7 +96,7 @@ extension BlobQueries {
         try visitShownBlobs { if doubted[$0] != nil { doubted[$0] = true } }
         for (blob, isShown) in doubted.sorted(by: { $0.key < $1.key }) where verdicts.count < limit
         {
-            try judge(blob, view.fate(blob), isShown: isShown)
+            try judge(blob, BlobRules.fate(view, blob), isShown: isShown)
         }
         return verdicts
     }
@@ -118,7 +120,7 @@ extension BlobQueries {
         try visitBlobs { record in
             let blob = record.blob
             if try shown.remove(blob) != nil
-                || view.fate(blob)?.isKept != false && mayLoad(nil, blob)
+                || BlobRules.fate(view, blob)?.isKept != false && mayLoad(nil, blob)
             {
                 records.append(record)
             }

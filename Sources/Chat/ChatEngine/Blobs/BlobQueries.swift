@@ -24,7 +24,8 @@ package struct BlobQueries<View: RowView>: FeatureQueries {
             else { return nil }
             return message.content.media.first { $0.blob == record.blob }?.name ?? ""
         case .group(let conversation):
-            return try view.groupProfile(conversation).picture == record.blob ? "" : nil
+            return try ConversationRules.groupProfile(view, conversation).picture == record.blob
+                ? "" : nil
         case .profile(let user):
             let picture = try self.chat.user(user).flatMap { BlobID($0.avatar) }
             return picture == record.blob && record.uploader == user ? "" : nil
@@ -66,7 +67,7 @@ package struct BlobQueries<View: RowView>: FeatureQueries {
     /// shows it. Throws while one that they are shown waits for its pardon.
     package func mayAttach(_ user: UserID, _ blob: BlobID) throws -> Bool {
         guard let record = try self.blob(blob) else { return false }
-        if try view.fate(blob)?.isKept == false {
+        if try BlobRules.fate(view, blob)?.isKept == false {
             if try isShown(blob, to: user) { throw ServiceError.lookUpExpired }
             return false
         }

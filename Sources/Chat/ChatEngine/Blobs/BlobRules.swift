@@ -10,7 +10,7 @@ struct BlobRules: Rules {
         let key = KeySchema.blob(record.blob)
         let existing: BlobRecord? = try rows.row(.media, key)
         if existing == record { return }
-        guard existing == nil, try rows.fate(record.blob) == nil else {
+        guard existing == nil, try BlobRules.fate(rows, record.blob) == nil else {
             throw ServiceError(.conflict, field: "blob", "the id is taken")
         }
         rows.put(.media, key, record)
@@ -20,7 +20,7 @@ struct BlobRules: Rules {
     }
 
     func retireBlob(_ blob: BlobID) throws {
-        if try rows.fate(blob)?.state != .deleted {
+        if try BlobRules.fate(rows, blob)?.state != .deleted {
             rows.put(.media, KeySchema.retired(blob), [])
         }
     }
@@ -28,7 +28,7 @@ struct BlobRules: Rules {
     /// A blob counts for its uploader from its first step to its deletion.
     func setFate(_ blob: BlobID, _ fate: BlobFate) throws {
         guard let record: BlobRecord = try rows.row(.media, KeySchema.blob(blob)),
-            try fate.step == (rows.fate(blob)?.step ?? 0) + 1
+            try fate.step == (BlobRules.fate(rows, blob)?.step ?? 0) + 1
         else { throw ServiceError(.conflict, field: "blob", "its fate has changed meanwhile") }
         let usageKey = ShardTable.usage.key(record.uploader.bytes, in: shard)
         let before = try rows.row(.meta, usageKey, UInt64.self) ?? 0
@@ -48,9 +48,9 @@ struct BlobRules: Rules {
         guard usage != before else { return }
         if usage == 0 { rows.delete(.meta, usageKey) } else { rows.put(.meta, usageKey, usage) }
     }
-}
 
-extension RowView {
     /// Nil for a blob that was registered at level 1, until it is taken up.
-    func fate(_ blob: BlobID) throws -> BlobFate? { try row(.media, KeySchema.fate(blob)) }
+    static func fate(_ view: some RowView, _ blob: BlobID) throws -> BlobFate? {
+        try view.row(.media, KeySchema.fate(blob))
+    }
 }

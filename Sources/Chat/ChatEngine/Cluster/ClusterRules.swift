@@ -8,7 +8,7 @@ struct ClusterRules: Rules {
 
     /// Takes the next map. Two operators who change the same map at once: the second is refused.
     func setMap(_ map: ClusterMap) throws {
-        let epoch = try rows.clusterMap()?.epoch ?? 1
+        let epoch = try ClusterRules.clusterMap(rows)?.epoch ?? 1
         guard map.epoch == epoch + 1 else {
             throw ServiceError(
                 .conflict, "the cluster's map has epoch \(epoch): look at it and try again")
@@ -19,7 +19,7 @@ struct ClusterRules: Rules {
 
     /// Takes the next key.
     func setKey(_ key: ClusterKey) throws {
-        let number = try rows.clusterKey()?.number ?? 0
+        let number = try ClusterRules.clusterKey(rows)?.number ?? 0
         guard key.number == number + 1 else {
             throw ServiceError(.conflict, "somebody else has just made a new key")
         }
@@ -29,12 +29,26 @@ struct ClusterRules: Rules {
 
     /// Takes a node's settings, and forgets those of nodes that have left the map.
     func setNodeSettings(_ settings: NodeSettings) throws {
-        let listed = try rows.clusterMap()?.nodes.map(\.number)
-        let others = try rows.nodeSettings().filter {
+        let listed = try ClusterRules.clusterMap(rows)?.nodes.map(\.number)
+        let others = try ClusterRules.nodeSettings(rows).filter {
             $0.node != settings.node && listed?.contains($0.node) != false
         }
         let all = (others + [settings]).sorted { $0.node < $1.node }
         rows.put(.meta, KeySchema.nodeSettings, NodeSettingsRow(nodes: all))
+    }
+
+    /// The cluster's map; nil while it is as the nodes' configuration says.
+    static func clusterMap(_ view: some RowView) throws -> ClusterMap? {
+        try view.row(.meta, KeySchema.clusterMap, ClusterMap.self)
+    }
+
+    /// The key that the cluster signs with; nil while it is that with which it began.
+    static func clusterKey(_ view: some RowView) throws -> ClusterKey? {
+        try view.row(.meta, KeySchema.clusterKey, ClusterKey.self)
+    }
+
+    static func nodeSettings(_ view: some RowView) throws -> [NodeSettings] {
+        try view.row(.meta, KeySchema.nodeSettings, NodeSettingsRow.self)?.nodes ?? []
     }
 }
 
@@ -49,22 +63,6 @@ struct NodeSettingsRow: StoredRow, PortableRecord {
     }
 }
 
-extension RowView {
-    /// The cluster's map; nil while it is as the nodes' configuration says.
-    func clusterMap() throws -> ClusterMap? {
-        try row(.meta, KeySchema.clusterMap, ClusterMap.self)
-    }
-
-    /// The key that the cluster signs with; nil while it is that with which it began.
-    func clusterKey() throws -> ClusterKey? {
-        try row(.meta, KeySchema.clusterKey, ClusterKey.self)
-    }
-
-    func nodeSettings() throws -> [NodeSettings] {
-        try row(.meta, KeySchema.nodeSettings, NodeSettingsRow.self)?.nodes ?? []
-    }
-}
-
 /// The map, key and settings of the cluster, and the progress of splits.
 package struct ClusterQueries<View: RowView>: FeatureQueries {
     let chat: ChatQueries<View>
@@ -75,11 +73,11 @@ package struct ClusterQueries<View: RowView>: FeatureQueries {
     }
 
     /// The cluster's map; nil while it is as the nodes' configuration says.
-    package func clusterMap() throws -> ClusterMap? { try view.clusterMap() }
+    package func clusterMap() throws -> ClusterMap? { try ClusterRules.clusterMap(view) }
 
     /// The key that the cluster signs with; nil while it is that with which it began.
-    package func clusterKey() throws -> ClusterKey? { try view.clusterKey() }
+    package func clusterKey() throws -> ClusterKey? { try ClusterRules.clusterKey(view) }
 
     /// What nodes have told of their settings. Some of them may have left since.
-    package func nodeSettings() throws -> [NodeSettings] { try view.nodeSettings() }
+    package func nodeSettings() throws -> [NodeSettings] { try ClusterRules.nodeSettings(view) }
 }

@@ -12,7 +12,7 @@ extension ConversationRules {
             throw ServiceError(
                 .permissionDenied, "only an admin of a group sets its picture and description")
         }
-        let before = try rows.groupProfile(conversation)
+        let before = try ConversationRules.groupProfile(rows, conversation)
         let news = GroupProfile(
             avatar: change.avatar == before.avatar ?? "" ? nil : change.avatar,
             description: change.description == before.description ?? "" ? nil : change.description)
@@ -35,8 +35,10 @@ extension ConversationRules {
     }
 }
 
-extension RowView {
-    func groupProfile(_ conversation: ConversationID) throws -> GroupProfile {
-        try row(.conversations, KeySchema.groupProfile(conversation)) ?? GroupProfile()
+extension ConversationRules {
+    static func groupProfile(_ view: some RowView, _ conversation: ConversationID) throws
+        -> GroupProfile
+    {
+        try view.row(.conversations, KeySchema.groupProfile(conversation)) ?? GroupProfile()
     }
 }

@@ -34,7 +34,9 @@ struct MemberRules: Rules {
             head.ownerCount == 1,
             try heirs.allSatisfy({ try rows.member(group, $0) == nil })
         {
-            for (other, _) in try rows.succession(in: group, after: user, isByRole: true) {
+            for (other, _) in try MemberRules.succession(
+                rows, in: group, after: user, isByRole: true)
+            {
                 try remove(other, from: group, by: user, .owner, head)
                 (head, member) = try groupAccess(group, user)
             }
@@ -57,7 +59,7 @@ struct MemberRules: Rules {
     func join(_ user: UserID, _ admission: Admission, isGuest: Bool) throws {
         let conversation = admission.conversation
         if try rows.member(conversation, user) != nil { return }
-        let head = try rows.group(for: admission, of: user)
+        let head = try MemberRules.group(rows, for: admission, of: user)
         let isNew = try rows.anyMember(conversation, user) == nil
         try add([user], .member, to: conversation, by: user, .admin, head, areGuests: isGuest)
         // Should their messages be erased, the search for them begins here.
@@ -226,23 +228,26 @@ struct MemberRules: Rules {
             if let row = try rows.member(group, user) { return (user, row) }
         }
         guard head.ownerCount == 1 else { return nil }
-        return try rows.succession(in: group, after: owner, isByRole: !old.ranksHeirsByAge).first
+        return try MemberRules.succession(
+            rows, in: group, after: owner, isByRole: !old.ranksHeirsByAge
+        ).first
     }
-}
 
-extension RowView {
     /// The group that an admission opens to a user; nil: to somebody new. Throws if it does not.
-    func group(for admission: Admission, of user: UserID?) throws -> HeadRow {
+    static func group(_ view: some RowView, for admission: Admission, of user: UserID?) throws
+        -> HeadRow
+    {
         let conversation = admission.conversation
         let none = ServiceError(.notFound, "no such group")
-        guard let head = try head(conversation), head.kind == .group, head.memberCount > 0 else {
+        guard let head = try view.head(conversation), head.kind == .group, head.memberCount > 0
+        else {
             throw none
         }
         switch admission.ground {
         case .openGroup: if !head.isOpen { throw none }
         case .invitation(by: nil): break
         case .invitation(let maker?):
-            guard let role = try member(conversation, maker)?.role else { throw none }
+            guard let role = try view.member(conversation, maker)?.role else { throw none }
             guard role >= .admin else {
                 throw ServiceError(.permissionDenied, "only an admin of a group invites to it")
             }
@@ -251,16 +256,20 @@ extension RowView {
             // The server knows every link, so it could let itself in.
             throw ServiceError(.conflict, "this group is encrypted: only its admins add people")
         }
-        if let user, try wasRemoved(user, from: conversation) {
+        if let user, try wasRemoved(view, user, from: conversation) {
             throw ServiceError(
                 .permissionDenied, "you were removed from this group: an admin can add you again")
         }
         return head
     }
 
-    func wasRemoved(_ user: UserID, from group: ConversationID) throws -> Bool {
-        guard let member = try anyMember(group, user), let left = member.left else { return false }
-        if case .membership(_, .removed, _) = try existingEntry(group, left.seq).entry.body {
+    static func wasRemoved(_ view: some RowView, _ user: UserID, from group: ConversationID) throws
+        -> Bool
+    {
+        guard let member = try view.anyMember(group, user), let left = member.left else {
+            return false
+        }
+        if case .membership(_, .removed, _) = try view.existingEntry(group, left.seq).entry.body {
             return true
         }
         return member.isBarred

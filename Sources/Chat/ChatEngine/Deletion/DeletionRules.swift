@@ -16,7 +16,7 @@ struct DeletionRules: Rules {
         guard head.kind == .direct || member.role == .owner && !member.isGuest else {
             throw ServiceError(.permissionDenied, "only an owner deletes a group")
         }
-        guard try !rows.retention(conversation).choice.isExempt else {
+        guard try !RetentionRow.read(rows, conversation).choice.isExempt else {
             throw ServiceError(
                 .conflict,
                 "the operator has exempted this conversation from retention: ask them to end that")
@@ -31,7 +31,7 @@ struct DeletionRules: Rules {
             .expiry(Expiry(upTo: head.seq, isOfFiles: false)), from: user, to: conversation, &head,
             hears: try applier.audience(conversation))
         if head.isOpen { applier.relist(conversation, from: head.title, to: nil) }
-        if let picture = try rows.groupProfile(conversation).picture {
+        if let picture = try ConversationRules.groupProfile(rows, conversation).picture {
             rows.delete(.media, KeySchema.shown(conversation, picture, at: 0))
         }
         rows.delete(.conversations, KeySchema.groupProfile(conversation))

@@ -7,22 +7,22 @@ package struct EncryptionQueries<View: RowView>: FeatureQueries {
 
     /// The identities that an account keeps, newest first.
     package func identities(of user: UserID) throws -> [OwnIdentity] {
-        try view.identities(user).items.map(\.identity)
+        try IdentitiesRow.read(view, user).items.map(\.identity)
     }
 
     /// Somebody's newest identity; nil if they have none.
     package func identity(of user: UserID) throws -> [UInt8]? {
-        try view.identities(user).items.first?.identity.identity
+        try IdentitiesRow.read(view, user).items.first?.identity.identity
     }
 
     /// When an account added the identities that it keeps, newest first.
     package func identityTimes(of user: UserID) throws -> [Milliseconds] {
-        try view.identities(user).items.map(\.addedAtMs)
+        try IdentitiesRow.read(view, user).items.map(\.addedAtMs)
     }
 
     /// Whether an identity is news to an account; false for a repeat. Throws what apply would.
     package func isNew(_ identity: OwnIdentity, of user: UserID) throws -> Bool {
-        try view.isNew(identity, of: user)
+        try IdentitiesRow.isNew(view, identity, of: user)
     }
 
     /// Whether a conversation takes only encrypted messages.
@@ -43,7 +43,7 @@ package struct EncryptionQueries<View: RowView>: FeatureQueries {
             signer.left == nil
         else { throw ServiceError(.notFound, "no such conversation") }
         if head.keyEpoch?.hash == hash { return false }
-        try view.check(record, signedBy: signer, head)
+        try EncryptionRules.check(view, record, signedBy: signer, head)
         if let user = try outdatedMember(of: record) {
             throw ServiceError(
                 .staleKeyEpoch, field: "record", "does not list the present identity of \(user)")
@@ -74,7 +74,9 @@ package struct EncryptionQueries<View: RowView>: FeatureQueries {
     {
         let kept = try identities(of: shared.user)
         guard kept.count > 1 else { return shared }
-        try chat.prefetch(in: conversation, shared.keys) { try record($0.keyEpoch, in: conversation) }
+        try chat.prefetch(in: conversation, shared.keys) {
+            try record($0.keyEpoch, in: conversation)
+        }
         let keys = try shared.keys.filter {
             try record($0.keyEpoch, in: conversation)?.identity(of: shared.user)?.bytes
                 != kept[0].identity

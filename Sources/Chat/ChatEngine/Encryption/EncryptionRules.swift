@@ -8,7 +8,7 @@ import LSMTree
 struct EncryptionRules: Rules {
     static let openAndEncrypted = ServiceError(
         .conflict, "an encrypted group is not open, and shows newcomers no history")
-    private static let tooManyToEncrypt = ServiceError(
+    static let tooManyToEncrypt = ServiceError(
         .conflict, "an encrypted group has at most \(KeyEpochRecord.membersMax) members")
 
     let applier: Applier
@@ -22,8 +22,8 @@ struct EncryptionRules: Rules {
 
     func add(_ identity: OwnIdentity, to user: UserID) throws {
         _ = try applier.profile(user)
-        guard try rows.isNew(identity, of: user) else { return }
-        let earlier = try rows.identities(user).items.prefix(OwnIdentity.keptMax - 1)
+        guard try IdentitiesRow.isNew(rows, identity, of: user) else { return }
+        let earlier = try IdentitiesRow.read(rows, user).items.prefix(OwnIdentity.keptMax - 1)
         let item = IdentitiesRow.Item(identity: identity, addedAtMs: stampMs)
         rows.put(.accounts, KeySchema.identities(user), IdentitiesRow(items: [item] + earlier))
     }
@@ -32,7 +32,7 @@ struct EncryptionRules: Rules {
         let (conversation, signer) = (record.conversation, record.signer.user)
         var (head, member) = try applier.access(conversation, signer)
         if head.keyEpoch?.hash == hash { return }
-        try rows.check(record, signedBy: member, head)
+        try EncryptionRules.check(rows, record, signedBy: member, head)
         let audience = try applier.audience(conversation)
         rows.put(
             .conversations, KeySchema.keyEpoch(conversation, record.number),
@@ -93,6 +93,41 @@ struct EncryptionRules: Rules {
         }
         _ = try message.number(ifUnder: newest)
     }
+
+    /// Throws unless a record may become the newest of its conversation. Whether it lists the
+    /// present identities is not asked, since those are rows of other partitions.
+    static func check(
+        _ view: some RowView, _ record: KeyEpochRecord, signedBy signer: MemberRow, _ head: HeadRow
+    ) throws {
+        let conversation = record.conversation
+        if let refusal = try view.objection(toWriter: record.signer.user, in: conversation) {
+            throw refusal
+        }
+        if head.keyEpoch == nil, head.kind == .group {
+            guard signer.role >= .admin else {
+                throw ServiceError(.conflict, "only an admin of a group turns encryption on")
+            }
+            guard !head.isOpen, head.openSince == nil else {
+                throw EncryptionRules.openAndEncrypted
+            }
+            guard head.memberCount <= KeyEpochRecord.membersMax else {
+                throw EncryptionRules.tooManyToEncrypt
+            }
+        }
+        guard try ProgramRules.programs(view, in: conversation).isEmpty else {
+            throw ServiceError.programAndEncrypted
+        }
+        let newest = head.keyEpoch ?? .beforeFirst
+        guard record.number - 1 == newest.number, record.previousHash == newest.hash else {
+            throw ServiceError(
+                .staleKeyEpoch, field: "record", "does not follow the newest key epoch")
+        }
+        guard head.memberCount == record.members.count,
+            try record.members.allSatisfy({ try view.member(conversation, $0.user) != nil })
+        else {
+            throw ServiceError(.staleKeyEpoch, field: "record", "does not list exactly the members")
+        }
+    }
 }
 
 extension EncryptedMessage {
@@ -121,39 +156,6 @@ extension HeadRow {
         }
         guard memberCount + UInt64(count) <= KeyEpochRecord.membersMax else {
             throw EncryptionRules.tooManyToEncrypt
-        }
-    }
-}
-
-extension RowView {
-    /// Throws unless a record may become the newest of its conversation. Whether it lists the
-    /// present identities is not asked, since those are rows of other partitions.
-    func check(_ record: KeyEpochRecord, signedBy signer: MemberRow, _ head: HeadRow) throws {
-        let conversation = record.conversation
-        if let refusal = try objection(toWriter: record.signer.user, in: conversation) {
-            throw refusal
-        }
-        if head.keyEpoch == nil, head.kind == .group {
-            guard signer.role >= .admin else {
-                throw ServiceError(.conflict, "only an admin of a group turns encryption on")
-            }
-            guard !head.isOpen, head.openSince == nil else {
-                throw EncryptionRules.openAndEncrypted
-            }
-            guard head.memberCount <= KeyEpochRecord.membersMax else {
-                throw EncryptionRules.tooManyToEncrypt
-            }
-        }
-        guard try programs(in: conversation).isEmpty else { throw ServiceError.programAndEncrypted }
-        let newest = head.keyEpoch ?? .beforeFirst
-        guard record.number - 1 == newest.number, record.previousHash == newest.hash else {
-            throw ServiceError(
-                .staleKeyEpoch, field: "record", "does not follow the newest key epoch")
-        }
-        guard head.memberCount == record.members.count,
-            try record.members.allSatisfy({ try member(conversation, $0.user) != nil })
-        else {
-            throw ServiceError(.staleKeyEpoch, field: "record", "does not list exactly the members")
         }
     }
 }

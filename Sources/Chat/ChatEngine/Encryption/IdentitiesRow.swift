@@ -23,23 +23,22 @@ struct IdentitiesRow: StoredRow, PortableRecord {
     mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
         try coder.field("identities", &items, as: .list(max: OwnIdentity.keptMax))
     }
-}
 
-extension RowView {
-    func identities(_ user: UserID) throws -> IdentitiesRow {
-        try row(.accounts, KeySchema.identities(user)) ?? IdentitiesRow()
+    static func read(_ view: some RowView, _ user: UserID) throws -> IdentitiesRow {
+        try view.row(.accounts, KeySchema.identities(user)) ?? IdentitiesRow()
     }
 
     /// Whether an identity is news to an account; false for a repeat. Throws if the account cannot
     /// take it.
-    func isNew(_ identity: OwnIdentity, of user: UserID) throws -> Bool {
-        let account = try account(user)
+    static func isNew(_ view: some RowView, _ identity: OwnIdentity, of user: UserID) throws -> Bool
+    {
+        let account = try view.account(user)
         guard !account.isDeleted else { throw ServiceError.accountClosed }
         guard !account.isGuest else {
             throw ServiceError(.permissionDenied, "guests cannot set up encryption")
         }
         guard account.program == nil else { throw ServiceError.programAndEncrypted }
-        let kept = try identities(user).items.map(\.identity)
+        let kept = try IdentitiesRow.read(view, user).items.map(\.identity)
         if kept.contains(identity) { return false }
         let next = UInt64(kept.first?.version ?? 0) + 1
         guard identity.version == next else {

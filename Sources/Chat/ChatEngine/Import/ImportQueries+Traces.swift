@@ -6,14 +6,20 @@ extension ImportQueries {
         of question: ImportTraces.Question, in conversation: ConversationID
     ) throws -> ImportTraces? {
         guard try view.head(conversation) != nil else { return nil }
-        try chat.prefetch(in: conversation, question.members) { try view.anyMember(conversation, $0) }
+        try chat.prefetch(in: conversation, question.members) {
+            try view.anyMember(conversation, $0)
+        }
         try chat.prefetch(in: conversation, question.messages) { message in
-            try view.imported(conversation, message.cid).map { try view.entry(conversation, $0) }
+            try ImportRules.imported(view, conversation, message.cid).map {
+                try view.entry(conversation, $0)
+            }
         }
         var traces = ImportTraces(conversation: conversation)
         traces.members = try question.members.count { try view.anyMember(conversation, $0) != nil }
         for message in question.messages {
-            guard let seq = try view.imported(conversation, message.cid) else { continue }
+            guard let seq = try ImportRules.imported(view, conversation, message.cid) else {
+                continue
+            }
             // A dropped message has no sender any more. Only a direct one must be its people's.
             let sender = try view.entry(conversation, seq)?.entry.from
             if sender == nil, question.peer == nil { continue }

@@ -8,7 +8,7 @@ package struct ImportQueries<View: RowView>: FeatureQueries {
     package func imported(
         _ cid: ClientMessageID, into conversation: ConversationID
     ) throws -> EntrySequence? {
-        try view.imported(conversation, cid)
+        try ImportRules.imported(view, conversation, cid)
     }
 
     /// Those of `users` who are members. With `beforeLastImport`, only those who were already when
@@ -16,7 +16,8 @@ package struct ImportQueries<View: RowView>: FeatureQueries {
     package func present(
         _ users: [UserID], in group: ConversationID, beforeLastImport: Bool
     ) throws -> [UserID] {
-        let lastSeq = beforeLastImport ? try view.imports(group)?.lastSeq ?? 0 : EntrySequence.max
+        let lastSeq =
+            beforeLastImport ? try ImportsRow.read(view, group)?.lastSeq ?? 0 : EntrySequence.max
         try chat.prefetch(in: group, users) { try view.member(group, $0) }
         return try users.filter { user in
             try view.member(group, user).map { $0.joinedSeq <= lastSeq } ?? false
@@ -28,8 +29,8 @@ package struct ImportQueries<View: RowView>: FeatureQueries {
         of members: [UserID], pastImported run: (first: ClientMessageID, last: ClientMessageID),
         in conversation: ConversationID
     ) throws -> [Command] {
-        guard let first = try view.imported(conversation, run.first),
-            let last = try view.imported(conversation, run.last)
+        guard let first = try ImportRules.imported(view, conversation, run.first),
+            let last = try ImportRules.imported(view, conversation, run.last)
         else { return [] }
         let m = try view.messageNumber(conversation, at: first)
         try chat.prefetchMarks(in: conversation)

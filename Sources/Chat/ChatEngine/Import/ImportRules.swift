@@ -62,15 +62,17 @@ struct ImportRules: Rules {
         let audience = try applier.audience(conversation)
         let newcomers =
             head.m == 0 ? ConversationRules(applier).listedByFirstMessage(head, audience) : []
-        var imports = try rows.imports(conversation) ?? ImportsRow()
+        var imports = try ImportsRow.read(rows, conversation) ?? ImportsRow()
         // Where nobody has written, the import ends by moving all marks behind its messages. Here
         // a mark may have to stay before something unread, so each message says that it is old.
         let notesHistory = !old.takesImportsAsNews && head.m > imports.count
         var lastAtMs = min(head.lastAtMs, nowMs)
-        let newest = old.takesImportsAsNews ? nil : try rows.newestMessage(conversation, head)
+        let newest =
+            old.takesImportsAsNews ? nil : try ListRow.newestMessage(rows, conversation, head)
         imports.latestAtMs = min(head.seq == 0 ? head.lastAtMs : newest?.atMs ?? 0, nowMs)
         var leaving: [UserID] = []
-        for message in messages where try rows.imported(conversation, message.author.cid) == nil {
+        for message in messages
+        where try ImportRules.imported(rows, conversation, message.author.cid) == nil {
             let body = Message(
                 content: try content(of: message, in: conversation),
                 editedAtMs: message.editedAtMs.map { min($0, nowMs) },
@@ -109,7 +111,9 @@ struct ImportRules: Rules {
         -> MessageContent
     {
         var content = message.content
-        content.replyTo = try message.replyTo.flatMap { try rows.imported(conversation, $0) }
+        content.replyTo = try message.replyTo.flatMap {
+            try ImportRules.imported(rows, conversation, $0)
+        }
         guard message.isInThread, let seq = content.replyTo else { return content }
         let root = try rows.existingEntry(conversation, seq).entry.body.thread?.root ?? seq
         content.thread = ThreadLink(root: root, isAlsoInConversation: message.isAlsoInConversation)
@@ -142,14 +146,15 @@ struct ImportRules: Rules {
                 continue
             }
         }
-        if message.isPinned, try rows.pins(conversation).count < Applier.pinsMax {
+        if message.isPinned, try ConversationRules.pins(rows, conversation).count < Applier.pinsMax
+        {
             rows.put(.conversations, KeySchema.pin(conversation, seq), [])
         }
     }
-}
 
-extension RowView {
-    func imported(_ conversation: ConversationID, _ cid: ClientMessageID) throws -> EntrySequence? {
-        try row(.conversations, KeySchema.imported(conversation, cid))
+    static func imported(
+        _ view: some RowView, _ conversation: ConversationID, _ cid: ClientMessageID
+    ) throws -> EntrySequence? {
+        try view.row(.conversations, KeySchema.imported(conversation, cid))
     }
 }

@@ -24,20 +24,18 @@ struct ImportsRow: StoredRow, PortableRecord {
         try coder.field("newestMs", &newestMs, shown: \.asTime)
         try coder.field("latestAtMs", &latestAtMs, as: .trailing, shown: \.asTime)
     }
-}
 
-extension RowView {
     /// Nil if nothing was ever imported. Imports of earlier levels left no such row, so their
     /// messages may lie anywhere.
-    func imports(_ conversation: ConversationID) throws -> ImportsRow? {
-        if let row: ImportsRow = try row(.conversations, KeySchema.imports(conversation)) {
+    static func read(_ view: some RowView, _ conversation: ConversationID) throws -> ImportsRow? {
+        if let row: ImportsRow = try view.row(.conversations, KeySchema.imports(conversation)) {
             return row
         }
         var hasImports = false
-        try scan(.conversations, prefix: KeySchema.imported(conversation)) { _, _ in
+        try view.scan(.conversations, prefix: KeySchema.imported(conversation)) { _, _ in
             hasImports = true
             return false
         }
-        return hasImports ? ImportsRow(lastSeq: try head(conversation)?.seq ?? 0) : nil
+        return hasImports ? ImportsRow(lastSeq: try view.head(conversation)?.seq ?? 0) : nil
     }
 }

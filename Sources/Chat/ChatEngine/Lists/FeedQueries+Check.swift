@@ -6,7 +6,7 @@ extension FeedQueries {
     /// all do, as they must once all work is done.
     package func feedProblem(of user: UserID) throws -> String? {
         var problem: String?
-        try view.scanFeedRows(of: user) { conversation, row in
+        try FeedRow.scan(view, of: user) { conversation, row in
             guard let member = try view.anyMember(conversation, user) else {
                 problem = "the list of \(user) names \(conversation), which has no such member"
                 return false

@@ -27,7 +27,7 @@ extension FeedQueries {
         var isForAll = false
         var users: [UserID] = []
         let length = KeySchema.work(conversation, .feeds).count
-        try view.visitWork(conversation, .feeds) { key, _ in
+        try FeedRules.visitWork(view, conversation, .feeds) { key, _ in
             if key.count == length {
                 isForAll = true
             } else if let user = UserID(bytes: key[length...]) {

@@ -45,7 +45,9 @@ package struct FeedQueries<View: RowView>: FeatureQueries {
         var end = parts.compactMap(\.last).min()
         let ids = parts.flatMap(\.changed).sorted().filter { $0 <= end ?? $0 }
         if ids.count > limits.changedMax { end = ids[limits.changedMax - 1] }
-        let shown = try chat.collect(ids.prefix(limits.changedMax)) { try chat.changed($0, asker: user) }
+        let shown = try chat.collect(ids.prefix(limits.changedMax)) {
+            try chat.changed($0, asker: user)
+        }
         let isPartial = lacksShard || shown.isPartial
         var changes = FeedChanges(
             changed: shown.values, position: isPartial ? since : position, isComplete: end == nil,
@@ -57,8 +59,9 @@ package struct FeedQueries<View: RowView>: FeatureQueries {
     /// The next conversations in scope that have changed.
     func answer(_ question: ChangesQuestion) throws -> ChangesQuestion.Part {
         let user = question.user
-        let turns = try shards.owners(of: .conversations).filter { scope?.contains($0) ?? true }.map
-        { ChangesQuestion.ShardTurn(shard: $0, turn: try turn(of: UInt16($0))) }
+        let turns = try shards.owners(of: .conversations).filter {
+            chat.scope?.contains($0) ?? true
+        }.map { ChangesQuestion.ShardTurn(shard: $0, turn: try turn(of: UInt16($0))) }
         let known = KnownTurns(question, now: turns, shards: shards)
         var (part, isComplete, visitsLeft) = (
             ChangesQuestion.Part(turns: turns), true, Self.visitsMax
@@ -68,7 +71,8 @@ package struct FeedQueries<View: RowView>: FeatureQueries {
             guard isComplete else { return false }
             (part.last, visitsLeft) = (conversation, visitsLeft - 1)
             if try hasChanged(conversation, row, for: user, known),
-                let (head, member) = try chat.place(of: user, in: conversation), chat.list.isListed(head, member)
+                let (head, member) = try chat.place(of: user, in: conversation),
+                chat.list.isListed(head, member)
             {
                 part.changed.append(conversation)
             }
@@ -90,7 +94,7 @@ package struct FeedQueries<View: RowView>: FeatureQueries {
         let list = try chat.list.currentList(of: user)
         lists.keep(list, of: user)
         let ownTurn = turns.turn(of: user.slot)
-        guard list.count < Self.listMax, ownTurn > 0 else {
+        guard list.count < ListQueries<View>.listMax, ownTurn > 0 else {
             return try chat.list.scanList(of: user, after: last, limit: .max, body)
         }
         for (index, part) in list.parts.enumerated() {

@@ -27,27 +27,26 @@ struct FeedRules: Rules {
         _ conversation: ConversationID, _ work: WorkKind, change: UInt64
     ) throws {
         var done: [[UInt8]] = []
-        try rows.visitWork(conversation, work) { key, value in
+        try FeedRules.visitWork(rows, conversation, work) { key, value in
             if value <= change { done.append(key) }
         }
         for key in done { rows.delete(.work, key) }
     }
-}
 
-extension RowView {
     /// Visits a conversation's dirty marks: that for all members, then those of single users.
     ///
     /// Level 1 writes and deletes the first with every change: it is looked up as a point, since a
     /// scan would walk over all its former versions.
-    func visitWork(
+    static func visitWork(
+        _ view: some RowView,
         _ conversation: ConversationID, _ kind: WorkKind,
         _ body: (_ key: [UInt8], _ change: UInt64) throws -> Void
     ) throws {
         let key = KeySchema.work(conversation, kind)
-        if let change: UInt64 = try row(.work, key) { try body(key, change) }
+        if let change: UInt64 = try view.row(.work, key) { try body(key, change) }
         guard let upper = OrderedKey.successor(ofPrefix: key) else { return }
-        try scan(.work, from: key + [0], to: upper, isReversed: false) { found, value in
-            let change: UInt64 = try row(.work, found, value: value)
+        try view.scan(.work, from: key + [0], to: upper, isReversed: false) { found, value in
+            let change: UInt64 = try view.row(.work, found, value: value)
             try body([UInt8](found), change)
             return true
         }

@@ -89,7 +89,7 @@ extension ListQueries {
     /// A user's first ``listMax`` local conversations. It reads the list's rows only if
     /// the cache lacks them, or if the user may have joined or left something.
     func currentList(of user: UserID) throws -> KeptList {
-        let stamps = try dataShards.map {
+        let stamps = try chat.dataShards.map {
             try (chat.isLocal(UInt32($0)) ? view.row(.meta, KeySchema.stamp(shard: $0)) : nil)
                 ?? StampRow()
         }

@@ -18,7 +18,7 @@ extension ListQueries {
         let headMs = times.shown(head.lastAtMs, of: head.seq)
         guard head.seq >= member.joinedSeq else { return headMs }
         try prefetchActivity(conversation, head, member)
-        let newest = try view.newestMessage(conversation, head)
+        let newest = try ListRow.newestMessage(view, conversation, head)
         let messageMs = newest.map { times.shown($0.atMs, of: $0.seq) } ?? 0
         if messageMs >= headMs { return headMs }
         return min(max(messageMs, try time(of: member.joinedSeq)), headMs)
@@ -33,38 +33,41 @@ extension ListQueries {
         try chat.prefetch([
             (head.seq - min(head.seq, 64))...head.seq, member.joinedSeq...member.joinedSeq,
         ]) {
-            try view.scanEntries(conversation, $0) { _ in true }
+            try StoredEntry.scan(view, conversation, $0) { _ in true }
         }
     }
 }
 
-extension RowView {
+extension ListRow {
     /// The last message, erased or not, and its time. An import of older messages does not take
     /// that time back.
-    func newestMessage(
+    static func newestMessage(
+        _ view: some RowView,
         _ conversation: ConversationID, _ head: HeadRow
     ) throws -> (seq: EntrySequence, atMs: Milliseconds)? {
         guard head.m > 0 else { return nil }
-        var entry = try existingEntry(conversation, head.seq).entry
+        var entry = try view.existingEntry(conversation, head.seq).entry
         if case .message = entry.body {
             if entry.atMs == head.lastAtMs { return (entry.seq, entry.atMs) }
         } else {
-            entry = try existingEntry(conversation, seqOfLastMessage(conversation, head)).entry
+            entry = try view.existingEntry(conversation, seqOfLastMessage(view, conversation, head))
+                .entry
         }
-        let imports: ImportsRow? = try row(.conversations, KeySchema.imports(conversation))
+        let imports: ImportsRow? = try view.row(.conversations, KeySchema.imports(conversation))
         guard let imports, imports.lastSeq == entry.seq else { return (entry.seq, entry.atMs) }
         return (entry.seq, max(entry.atMs, imports.latestAtMs))
     }
 
     /// Each entry counts the messages so far, so the last message is the first entry with the
     /// head's count. It is usually near the head: the search doubles its steps back, then bisects.
-    private func seqOfLastMessage(
+    private static func seqOfLastMessage(
+        _ view: some RowView,
         _ conversation: ConversationID, _ head: HeadRow
     ) throws -> EntrySequence {
         var (low, high, step) = (head.m, head.seq, EntrySequence(1))
         while low < high {
             step = min(step, (high - low + 1) / 2)
-            if try messageNumber(conversation, at: high - step) == head.m {
+            if try view.messageNumber(conversation, at: high - step) == head.m {
                 (high, step) = (high - step, step * 2)
             } else {
                 low = high - step + 1

@@ -23,7 +23,7 @@ extension ListQueries {
         of user: UserID, after last: ConversationID? = nil, limit: Int = listMax,
         _ body: (ConversationID, ListRow) throws -> Bool
     ) throws {
-        let owners = shards.owners(of: .conversations).filter { scope?.contains($0) ?? true }
+        let owners = shards.owners(of: .conversations).filter { chat.scope?.contains($0) ?? true }
         try chat.prefetch(owners.filter { !chat.isLocal($0) }) {
             var reader = JoinedReader(user, in: [$0], of: shards, after: last)
             return try reader.next(upTo: nil, in: view)
@@ -33,7 +33,7 @@ extension ListQueries {
         func visit(_ conversation: ConversationID, _ row: ListRow) throws {
             left = try body(conversation, row) ? left - 1 : 0
         }
-        try view.scanFeedRows(of: user, after: last) { conversation, row in
+        try FeedRow.scan(view, of: user, after: last) { conversation, row in
             while left > 0, let next = try joined.next(upTo: conversation, in: view) {
                 if next != conversation { try visit(next, ListRow()) }
             }
@@ -84,21 +84,22 @@ private struct JoinedReader {
     }
 }
 
-extension RowView {
+extension FeedRow {
     /// Visits the rows of a list in the user's own shard, ascending by conversation.
-    func scanFeedRows(
+    static func scan(
+        _ view: some RowView,
         of user: UserID, after last: ConversationID? = nil,
         _ body: (ConversationID, FeedRow) throws -> Bool
     ) throws {
         let prefix = KeySchema.list(user)
         guard let upper = OrderedKey.successor(ofPrefix: prefix) else { return }
         let lower = last.map { KeySchema.feed(user, $0) + [0] } ?? prefix
-        try scan(.feeds, from: lower, to: upper, isReversed: false) { key, value in
+        try view.scan(.feeds, from: lower, to: upper, isReversed: false) { key, value in
             guard let conversation = ConversationID(bytes: key.dropFirst(prefix.count)) else {
                 throw EngineError.corruptRow(
                     keyspace: Keyspace.feeds.rawValue, key: [UInt8](key), found: "a key's length")
             }
-            return try body(conversation, try row(.feeds, key, value: value))
+            return try body(conversation, try view.row(.feeds, key, value: value))
         }
     }
 }

@@ -32,7 +32,8 @@ package struct ListQueries<View: RowView>: FeatureQueries {
     func answer(_ question: ListQuestion) throws -> [ListPlace] {
         var best = BestPlaces(countMax: question.count + 1, below: question.cursor)
         var list = try currentList(of: question.user)
-        for index in list.parts.indices where scope?.contains(shards.dataShards[index]) ?? true {
+        for index in list.parts.indices where chat.scope?.contains(shards.dataShards[index]) ?? true
+        {
             try offer(&list.parts[index], of: question.user, haveLeft: question.haveLeft, to: &best)
         }
         lists?.keep(list, of: question.user)

@@ -17,7 +17,8 @@ extension Applier {
                     of: seq, in: conversation, member.stretches(upTo: head.seq))
             else { throw ServiceError(.notFound, "no such message") }
             guard let thread = try rows.thread(root, in: conversation) else { break }
-            let before = try rows.mark(of: user, inThread: root, conversation, head.kind)
+            let before = try ThreadMarkRow.read(
+                rows, of: user, inThread: root, conversation, head.kind)
             var after = before
             after.read = max(before.read, min(isFollowing == false ? .max : read, thread.lastSeq))
             if let isFollowing {
@@ -128,7 +129,7 @@ extension Applier {
         if before.own == 0 || read == head.seq { return OwnMessages() }
         let isAbove = head.seq - read < read - before.read
         let seqs = isAbove ? (read + 1)...head.seq : (before.read + 1)...read
-        let found = try rows.messages(of: user, in: conversation, seqs)
+        let found = try OwnMessages.count(rows, of: user, in: conversation, seqs)
         let (all, hidden) = (min(before.own, found.all), min(before.ownReplies, found.hidden))
         return isAbove
             ? OwnMessages(all: all, hidden: hidden)

@@ -87,19 +87,18 @@ struct OwnMessages {
     var all: UInt64 = 0
     /// The hidden replies among them.
     var hidden: UInt64 = 0
-}
 
-extension RowView {
     /// The messages of a user in a part of a conversation.
-    func messages(
+    static func count(
+        _ view: some RowView,
         of user: UserID, in conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>
     ) throws -> OwnMessages {
         var count = OwnMessages()
-        try scan(
+        try view.scan(
             .entries, from: KeySchema.entry(conversation, seqs.lowerBound),
             to: KeySchema.entry(conversation, seqs.upperBound &+ 1), isReversed: false
         ) { key, value in
-            try decode(.entries, [UInt8](key)) {
+            try view.decode(.entries, [UInt8](key)) {
                 guard try EntryCodec.isMessage(value, from: user) else { return true }
                 count.all += 1
                 if try StoredEntry(key: key, value: value).entry.body.isHiddenReply {

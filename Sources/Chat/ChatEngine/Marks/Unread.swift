@@ -81,13 +81,13 @@ struct Unread<View: RowView> {
         guard head.m > marks.readM, head.m - marks.readM > marks.own else { return (0, 0) }
         var (read, readM) = (marks.read, marks.readM)
         var own = OwnMessages(all: marks.own, hidden: marks.ownReplies)
-        let expired = try view.retention(conversation)
+        let expired = try RetentionRow.read(view, conversation)
         if expired.textSeq > read {
             guard expired.textSeq < head.seq, expired.textM < head.m else { return (0, 0) }
             (read, readM) = (expired.textSeq, expired.textM)
             // Far behind, the count may be too low by own messages that have expired.
             if own.all > 0, head.seq - read <= 1_000 {
-                own = try view.messages(of: user, in: conversation, (read + 1)...head.seq)
+                own = try OwnMessages.count(view, of: user, in: conversation, (read + 1)...head.seq)
             }
         }
         var all = head.m - readM - min(own.all, head.m - readM)
@@ -147,7 +147,7 @@ struct Unread<View: RowView> {
     // MARK: Threads
 
     func mark(in root: EntrySequence) throws -> ThreadMarkRow {
-        try view.mark(of: user, inThread: root, conversation, head.kind)
+        try ThreadMarkRow.read(view, of: user, inThread: root, conversation, head.kind)
     }
 
     /// How far a thread is read, by its own mark or by that of all threads.

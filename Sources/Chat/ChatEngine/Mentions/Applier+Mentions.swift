@@ -32,8 +32,8 @@ extension Applier {
     @discardableResult
     func reindex(_ entry: Entry, from old: Message, to new: Message?) throws -> [UserID] {
         if self.old.lacksMentionIndex { return [] }
-        let before = try rows.mentioned(in: entry, old)
-        let after = try new.map { try rows.mentioned(in: entry, $0) } ?? []
+        let before = try MentionRow.mentioned(rows, in: entry, old)
+        let after = try new.map { try MentionRow.mentioned(rows, in: entry, $0) } ?? []
         for user in before where after.sortedIndex(of: user) == nil {
             rows.delete(.conversations, KeySchema.mention(entry.conversation, user, at: entry.seq))
         }
@@ -43,16 +43,18 @@ extension Applier {
     }
 }
 
-extension RowView {
+extension MentionRow {
     /// The users whom a message names or answers, ascending, without its sender. A reply from
     /// before level 3 does not say whom it answers, so its original is read. A reply to the
     /// root of a thread mentions nobody, since its author follows instead.
-    func mentioned(in entry: Entry, _ message: Message) throws -> [UserID] {
+    static func mentioned(_ view: some RowView, in entry: Entry, _ message: Message) throws
+        -> [UserID]
+    {
         var users = message.content.mentions
         if let user = message.replyToUser {
             users.append(user)
         } else if !message.content.isInThread, let seq = message.content.replyTo,
-            let original = try self.entry(entry.conversation, seq)?.entry,
+            let original = try view.entry(entry.conversation, seq)?.entry,
             case .message = original.body
         {
             users.append(original.from)
@@ -61,22 +63,24 @@ extension RowView {
     }
 
     /// The people whom an entry mentions, who have not read it, and who lack its row.
-    func unindexed(_ entry: Entry) throws -> [UserID] {
+    static func unindexed(_ view: some RowView, _ entry: Entry) throws -> [UserID] {
         guard case .message(let message) = entry.body else { return [] }
         let (conversation, seq) = (entry.conversation, entry.seq)
-        let users = try mentioned(in: entry, message)
+        let users = try mentioned(view, in: entry, message)
         // Imported messages are no news.
-        guard !users.isEmpty, try entry.cid.flatMap({ try imported(conversation, $0) }) != seq
+        guard !users.isEmpty,
+            try entry.cid.flatMap({ try ImportRules.imported(view, conversation, $0) }) != seq
         else { return [] }
         return try users.filter { user in
-            guard let member = try member(conversation, user), member.program == nil,
-                try marks(conversation, user, member).read < seq
+            guard let member = try view.member(conversation, user), member.program == nil,
+                try view.marks(conversation, user, member).read < seq
             else { return false }
-            return try get(.conversations, KeySchema.mention(conversation, user, at: seq)) == nil
+            return try view.get(.conversations, KeySchema.mention(conversation, user, at: seq))
+                == nil
         }
     }
 
-    func mentionCursor(of shard: UInt16) throws -> MentionCursor? {
-        try row(.meta, ShardTable.mentionCursor.key(in: shard))
+    static func mentionCursor(_ view: some RowView, of shard: UInt16) throws -> MentionCursor? {
+        try view.row(.meta, ShardTable.mentionCursor.key(in: shard))
     }
 }

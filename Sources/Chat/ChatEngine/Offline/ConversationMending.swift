@@ -46,7 +46,7 @@ struct ConversationMending {
         areHolesDropped = isTouched && hasAllEntries
         let (view, id) = (view, id)
         let prefix = KeySchema.partition(id).bytes
-        expiredSeq = try view.retention(id).textSeq
+        expiredSeq = try RetentionRow.read(view, id).textSeq
         try view.scan(.entries, from: prefix, to: prefix + [0xFF], isReversed: false) {
             try take(StoredEntry(key: $0, value: $1))
             return true
@@ -254,7 +254,7 @@ struct ConversationMending {
             head.keyEpoch = try applier.rows.mendKeyEpochs(of: id, wasEncrypted: wasEncrypted)
             applier.rows.put(head, of: id)
             if let choice {
-                var row = try view.retention(id)
+                var row = try RetentionRow.read(view, id)
                 row.choice = choice
                 applier.rows.put(.conversations, KeySchema.retention(id), row)
             }
@@ -285,9 +285,10 @@ struct ConversationMending {
                 return true
             }
         }
-        try view.scanEntries(id, 1...max(1, told.seq)) { entry in
+        try StoredEntry.scan(view, id, 1...max(1, told.seq)) { entry in
             guard entry.body.thread != nil else { return true }
-            let isImported = try entry.cid.flatMap { try view.imported(id, $0) } == entry.seq
+            let isImported =
+                try entry.cid.flatMap { try ImportRules.imported(view, id, $0) } == entry.seq
             try change { try ThreadIndex($0.rows, id).add(entry, isImported: isImported) }
             return true
         }
@@ -318,7 +319,7 @@ struct ConversationMending {
                 rows.put(.conversations, KeySchema.deletion(id), deletion)
                 return applier.set(ShardTable.retained.key(id.bytes, in: applier.shard), true)
             }
-            let choice = try rows.retention(id).choice
+            let choice = try RetentionRow.read(rows, id).choice
             if choice != Retention() {
                 applier.set(ShardTable.retained.key(id.bytes, in: applier.shard), true)
                 applier.set(ShardTable.exempt.key(id.bytes, in: applier.shard), choice.isExempt)
@@ -326,7 +327,7 @@ struct ConversationMending {
             // The search for earlier mentions brings back those rows that were lost.
             rows.delete(.meta, ShardTable.mentionCursor.key(in: applier.shard))
             if head.isOpen { applier.relist(id, from: nil, to: head.title) }
-            if let picture = try rows.groupProfile(id).picture {
+            if let picture = try ConversationRules.groupProfile(rows, id).picture {
                 rows.put(.media, KeySchema.shown(id, picture, at: 0), [])
             }
             var unlisted: [UserID] = []
@@ -337,7 +338,7 @@ struct ConversationMending {
                 return true
             }
             for (user, kind) in programs {
-                let cursor = try rows.cursor(of: user, in: id) ?? head.seq
+                let cursor = try ProgramRules.cursor(rows, of: user, in: id) ?? head.seq
                 rows.put(.conversations, KeySchema.program(id, user), cursor)
                 let seat = ShardTable.seat(of: user, kind, in: id, head.kind, shard: applier.shard)
                 applier.set(seat, true)

@@ -33,7 +33,7 @@ package struct OfflineRows {
             try change(split.parent) { _ = try SplitRules($0).perform(step, of: split) }
         }
         try perform(.begin)
-        while try tree.snapshot().splits(of: UInt16(split.parent)).cursor != nil {
+        while try SplitsRow.read(tree.snapshot(), of: UInt16(split.parent)).cursor != nil {
             try perform(.moveRows)
         }
         try perform(.finish)
@@ -177,7 +177,8 @@ package struct OfflineRows {
 
     /// The options of `placement set` that ``forgetCluster()`` undoes, if data was spread.
     package var spreadOptions: String? {
-        guard let policy = try? queries.cluster.clusterMap()?.layout?.policy, policy.spreadsFiles else {
+        guard let policy = try? queries.cluster.clusterMap()?.layout?.policy, policy.spreadsFiles
+        else {
             return nil
         }
         return policy.hasLearners ? "--replicas 3" : "--learners off"
@@ -246,7 +247,7 @@ package struct OfflineRows {
         let applier = Applier(
             rows: rows, shard: UInt16(shard), limits: Limits(), stamp: try stamp(of: shard),
             audiences: ConversationCache(budget: 1) { _ in 1 })
-        applier.splits = try rows.splits(of: UInt16(shard))
+        applier.splits = try SplitsRow.read(rows, of: UInt16(shard))
         try body(applier)
         tree.apply(rows.batch())
     }

@@ -144,7 +144,7 @@ package struct RowMending {
                 return true
             }
         }
-        try queries.visitBlobs { record in
+        try queries.blobs.visitBlobs { record in
             guard try queries.blobs.fate(record.blob) != nil else { return }
             let key = ShardTable.usage.key(
                 record.uploader.bytes, in: queries.shard(record.blob.slot))
@@ -213,7 +213,7 @@ package struct RowMending {
                 name: "", displayName: "Deleted account", isLastSeenVisible: false)
             $0.rows.put(.accounts, KeySchema.profile(user), profile)
             $0.rows.put(.accounts, KeySchema.account(user), account)
-            try $0.rows.devices(user).forEach { [rows = $0.rows] device, _ in
+            try DeviceRow.all($0.rows, user).forEach { [rows = $0.rows] device, _ in
                 rows.delete(.accounts, KeySchema.device(user, device))
             }
         }
@@ -298,7 +298,7 @@ extension Applier {
             set(ShardTable.guests.key(at: untilMs, user.bytes, in: shard), true)
         }
         if account.program == .bot, !account.isDeleted, let name = try? profile(user).name {
-            let settings = try rows.botSettings(user) ?? BotSettings()
+            let settings = try ProgramRules.botSettings(rows, user) ?? BotSettings()
             rows.put(.accounts, KeySchema.botSettings(user), settings)
             set(ProgramRules(self).botKey(user, name: name), true)
         }

@@ -10,7 +10,7 @@ extension Applier {
         var users: Set<UserID> = []
         for seq in seqs {
             guard let entry = try rows.entry(conversation, seq)?.entry else { continue }
-            let lacking = try rows.unindexed(entry)
+            let lacking = try MentionRow.unindexed(rows, entry)
             try index(lacking, mentionedIn: entry, by: seq)
             users.formUnion(lacking)
         }
@@ -22,7 +22,7 @@ extension Applier {
 
     /// A cursor that has reached the end stays there, whatever a former leader proposes.
     func move(_ cursor: MentionCursor) throws {
-        guard try rows.mentionCursor(of: shard) != .end else { return }
+        guard try MentionRow.mentionCursor(rows, of: shard) != .end else { return }
         rows.put(.meta, ShardTable.mentionCursor.key(in: shard), cursor)
     }
 }

@@ -10,7 +10,7 @@ extension OldDataQueries {
     /// The commands of the next step, of which the last moves the cursor; none after the end.
     package func nextMentionStep(in slots: ClosedRange<Slot>) throws -> [Command] {
         let shard = chat.shard(slots.lowerBound)
-        var cursor = try view.mentionCursor(of: shard) ?? .start
+        var cursor = try MentionRow.mentionCursor(view, of: shard) ?? .start
         guard cursor != .end else { return [] }
         var commands: [Command] = []
         var rowsLeft = Self.stepRowsMax
@@ -19,7 +19,9 @@ extension OldDataQueries {
             case .within(let conversation, let seq):
                 commands += try search(conversation, after: seq, &cursor, &rowsLeft)
             case .start, .behind, .end:
-                let next = try chat.list.conversations(in: slots, after: cursor.conversation, limit: 1).first
+                let next = try chat.list.conversations(
+                    in: slots, after: cursor.conversation, limit: 1
+                ).first
                 cursor =
                     try next.map { .within($0, after: try leastRead(in: $0, &rowsLeft)) } ?? .end
             }
@@ -56,7 +58,7 @@ extension OldDataQueries {
             let entry = try view.decode(.entries, [UInt8](key)) {
                 try StoredEntry(key: key, value: value).entry
             }
-            let count = try view.unindexed(entry).count
+            let count = try MentionRow.unindexed(view, entry).count
             if count > 0 { seqs.append(entry.seq) }
             rowCount += count
             rowsLeft -= 1

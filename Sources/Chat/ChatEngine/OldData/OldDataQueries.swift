@@ -17,7 +17,7 @@ package struct OldDataQueries<View: RowView>: FeatureQueries {
         try view.scan(.accounts, from: first ?? bounds.lower, to: bounds.upper, isReversed: false) {
             key, value in
             left -= 1
-            guard left > 0, users.count < Self.choresMax else {
+            guard left > 0, users.count < ChoreQueries<View>.choresMax else {
                 next = [UInt8](key)
                 return false
             }

@@ -119,7 +119,7 @@ struct AccountRules: Rules {
     }
 
     func signOut(_ user: UserID, keeping kept: DeviceID? = nil) throws {
-        for (device, _) in try rows.devices(user) where device != kept {
+        for (device, _) in try DeviceRow.all(rows, user) where device != kept {
             try UserRules(applier).revoke(user, device)
         }
         try setGrant(user, nil)

@@ -29,11 +29,11 @@ extension AdmissionQueries {
                 return false
             }
             let isAdmin = member.left == nil && member.role >= .admin
-            let ids = isAdmin ? try view.invitations(of: maker) : []
+            let ids = isAdmin ? try ServerRules.invitations(view, of: maker) : []
             rowsLeft -= 1 + ids.count
             for id in ids {
                 if let first, maker == first.maker, id < first.stub { continue }
-                guard try view.invitation(id)?.terms.conversation == group,
+                guard try ServerRules.invitation(view, id)?.terms.conversation == group,
                     var shown = try validInvitation(id, nowMs: nowMs)
                 else { continue }
                 guard items.count < chat.clamp(listing.limit) else {
@@ -53,7 +53,7 @@ extension AdmissionQueries {
     package func invitation(_ id: InvitationID, revocableBy user: UserID) throws -> Invitation? {
         let found: [TableRow<Invitation>] = try view.rows(
             of: .invitations, prefix: Array(id.bytes.prefix(id.isStub ? 8 : 16)), limit: 1)
-        guard let whole = found.first?.id, let invitation = try view.invitation(whole),
+        guard let whole = found.first?.id, let invitation = try ServerRules.invitation(view, whole),
             let maker = invitation.maker
         else { return nil }
         if maker == user { return invitation }

@@ -16,7 +16,7 @@ package struct AdmissionQueries<View: RowView>: FeatureQueries {
     }
 
     /// The groups that the operator chose for new accounts; their owners may have closed some.
-    package func defaultGroups() throws -> [ConversationID] { try view.defaultGroups() }
+    package func defaultGroups() throws -> [ConversationID] { try ServerRules.defaultGroups(view) }
 
     /// Throws if apply would refuse one of the changes for adding a default group too many.
     package func checkRoom(for changes: [ServerChange]) throws {
@@ -40,7 +40,7 @@ package struct AdmissionQueries<View: RowView>: FeatureQueries {
 
     /// Throws if a user may not take an admission.
     package func check(_ admission: Admission, of user: UserID) throws {
-        _ = try view.group(for: admission, of: user)
+        _ = try MemberRules.group(view, for: admission, of: user)
     }
 
     /// Shows an invitation, or throws if its maker could not make it now.
@@ -55,7 +55,9 @@ package struct AdmissionQueries<View: RowView>: FeatureQueries {
         if let account = invitation.terms.account, try !view.isUnclaimed(account) {
             throw ServiceError(.conflict, "this account was not imported, or has its owner already")
         }
-        if let admission = invitation.admission { _ = try view.group(for: admission, of: nil) }
+        if let admission = invitation.admission {
+            _ = try MemberRules.group(view, for: admission, of: nil)
+        }
         return try invitationView(invitation)
     }
 
@@ -82,20 +84,22 @@ package struct AdmissionQueries<View: RowView>: FeatureQueries {
             return members.count < 4 && left > 0
         }
         return GroupPreview(
-            profile: try view.groupProfile(group),
+            profile: try ConversationRules.groupProfile(view, group),
             memberCount: try view.head(group)?.memberCount ?? 0, members: members)
     }
 
     /// An invitation as it is stored, whether it works or not.
-    package func invitation(_ id: InvitationID) throws -> Invitation? { try view.invitation(id) }
+    package func invitation(_ id: InvitationID) throws -> Invitation? {
+        try ServerRules.invitation(view, id)
+    }
 
     /// An invitation that works now, under the cluster's present key, for a user or somebody new.
     package func validInvitation(
         _ id: InvitationID, for user: UserID? = nil, nowMs: Milliseconds
     ) throws -> InvitationView? {
-        guard let invitation = try view.invitation(id),
-            try invitation.key == view.clusterKey()?.number ?? 0,
-            try view.admits(invitation, user, nowMs: nowMs)
+        guard let invitation = try ServerRules.invitation(view, id),
+            try invitation.key == ClusterRules.clusterKey(view)?.number ?? 0,
+            try ServerRules.admits(view, invitation, user, nowMs: nowMs)
         else { return nil }
         do {
             return try vet(invitation)

@@ -29,8 +29,8 @@ extension ChatQueries {
         shown.isUnclaimed = try view.lacksOwner(user)
         var found = AccountView(
             user: shown, account: try account(user), isLastSeenVisible: profile.isLastSeenVisible,
-            mayInvite: try admission.mayInvite(user), devices: try view.devices(user).count)
-        found.hasSecondFactor = try view.secondFactor(user).isOn
+            mayInvite: try admission.mayInvite(user), devices: try DeviceRow.all(view, user).count)
+        found.hasSecondFactor = try SecondFactorRow.read(view, user).isOn
         return found
     }
 

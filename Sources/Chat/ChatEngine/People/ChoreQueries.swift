@@ -46,7 +46,7 @@ package struct ChoreQueries<View: RowView>: FeatureQueries {
         while !rest.isEmpty, chores.count < Self.choresMax {
             try chat.prefetch(rest.prefix(count), find)
             for item in rest.prefix(count) where chores.count < Self.choresMax {
-                chores += try unlessSilent { try find(item) } ?? []
+                chores += try chat.unlessSilent { try find(item) } ?? []
             }
             (rest, count) = (rest.dropFirst(count), 2 * count)
         }
@@ -71,8 +71,10 @@ package struct ChoreQueries<View: RowView>: FeatureQueries {
         of user: UserID, ifUnansweredIn pair: ConversationID, with peer: UserID
     ) throws -> PeopleCommand? {
         guard try view.member(pair, user)?.hasTakenPart == false,
-            case .people(let chore)? = try chores(of: user, chat.account(user), with: peer, in: pair)
-                .first
+            case .people(let chore)? = try chores(
+                of: user, chat.account(user), with: peer, in: pair
+            )
+            .first
         else { return nil }
         return chore
     }
@@ -142,7 +144,9 @@ package struct ChoreQueries<View: RowView>: FeatureQueries {
         guard case .guest(let group, let untilMs) = account.kind, untilMs <= nowMs,
             !account.isDeleted
         else { return false }
-        guard try chat.unlessSilent({ try chat.isMember(guest, of: group) }) != nil else { return false }
+        guard try chat.unlessSilent({ try chat.isMember(guest, of: group) }) != nil else {
+            return false
+        }
         guard let seq = try view.anyMember(group, guest)?.joinedSeq,
             let time = try ShardTime(of: chat.shard(group.slot), view, wallMs: nowMs)
         else { return account.admissions.isEmpty }

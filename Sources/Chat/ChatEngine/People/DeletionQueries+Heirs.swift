@@ -19,7 +19,8 @@ extension DeletionQueries {
         else { return [] }
         var (present, awaited, others): ([UserID], [UserID], [UserID]) = ([], [], [])
         var hasRestricted = false
-        for (heir, row) in try view.succession(in: group, after: user, isByRole: true) {
+        for (heir, row) in try MemberRules.succession(view, in: group, after: user, isByRole: true)
+        {
             if present.count == Self.heirsMax { break }
             let account = try chat.account(heir)
             if account.isRestricted {
@@ -41,18 +42,19 @@ extension DeletionQueries {
     }
 }
 
-extension RowView {
+extension MemberRules {
     /// The other people in the order in which they inherit: guests last, the higher role first if
     /// `isByRole`, then whoever joined first. The id breaks ties, because all replicas must agree
     /// and a sort need not be stable.
-    func succession(
+    static func succession(
+        _ view: some RowView,
         in group: ConversationID, after user: UserID, isByRole: Bool
     ) throws -> [(user: UserID, row: MemberRow)] {
         func rank(_ row: MemberRow) -> (Int, Int, EntrySequence) {
             (row.isGuest ? 1 : 0, isByRole ? -Int(row.role.rawValue) : 0, row.joinedSeq)
         }
         var others: [(user: UserID, row: MemberRow)] = []
-        try scanMembers(group) { other, row in
+        try view.scanMembers(group) { other, row in
             if other != user, row.left == nil, row.program == nil { others.append((other, row)) }
             return true
         }

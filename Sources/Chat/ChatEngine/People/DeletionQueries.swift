@@ -22,7 +22,9 @@ package struct DeletionQueries<View: RowView>: FeatureQueries {
             let last = min(head.seq, first + left)
             if first < last { try count((first + 1)...last, in: id, of: user, &preview) }
             // A conversation's own rows cost about as much as ten entries, if they are here.
-            let cost = chat.isLocal(id.slot) ? 10 : Self.previewRowsMax / UInt64(Self.remoteStepsMax)
+            let cost =
+                chat.isLocal(id.slot)
+                ? 10 : Self.previewRowsMax / UInt64(ChatQueries<View>.remoteStepsMax)
             left -= min(left, last - first + cost)
             if left == 0 { preview.cursor = "\(id)_\(last)" }
             return left > 0
@@ -34,7 +36,9 @@ package struct DeletionQueries<View: RowView>: FeatureQueries {
             guard try visit(id, after: seq) else { return preview }
             resumed = id
         }
-        try chat.list.scanList(of: user, after: resumed, limit: .max) { id, _ in try visit(id, after: nil) }
+        try chat.list.scanList(of: user, after: resumed, limit: .max) { id, _ in
+            try visit(id, after: nil)
+        }
         return preview
     }
 
@@ -42,7 +46,7 @@ package struct DeletionQueries<View: RowView>: FeatureQueries {
         _ seqs: ClosedRange<EntrySequence>, in id: ConversationID, of user: UserID,
         _ preview: inout DeletionPreview
     ) throws {
-        let isExempt = try view.retention(id).choice.isExempt
+        let isExempt = try RetentionRow.read(view, id).choice.isExempt
         try view.scan(
             .entries, from: KeySchema.entry(id, seqs.lowerBound),
             to: KeySchema.entry(id, seqs.upperBound + 1), isReversed: false

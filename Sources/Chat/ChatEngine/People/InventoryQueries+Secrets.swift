@@ -30,7 +30,7 @@ extension InventoryQueries {
             (shown.id, shown.name, shown.title) = ("\(found.id)", found.name, found.title)
             return shown
         }
-        if hasMetSilence { known.partial = true }
+        if chat.hasMetSilence { known.partial = true }
         return known
     }
 
@@ -70,12 +70,14 @@ extension InventoryQueries {
         var (found, listing) = ([BotKnowledge](), Listing(limit: limits.pageMax))
         repeat {
             let part = try chat.list(.bots, listing) { (row: TableRow<UserKind>) -> BotKnowledge? in
-                guard let settings = try chat.programs.botSettings(row.id), let bot = try chat.programs.bot(row.id) else {
+                guard let settings = try chat.programs.botSettings(row.id),
+                    let bot = try chat.programs.bot(row.id)
+                else {
                     return nil
                 }
                 // If nobody noted who got a token or chose a URL, it may have been any operator.
                 let knowsToken = (settings.tokenSeenBy ?? user) == user
-                let devices = knowsToken ? try view.devices(row.id).map(\.id) : []
+                let devices = knowsToken ? try DeviceRow.all(view, row.id).map(\.id) : []
                 let url = (settings.urlChosenBy ?? user) == user ? settings.eventsURL : nil
                 if devices.isEmpty, url == nil { return nil }
                 return BotKnowledge(bot: bot, devices: devices, url: url)
@@ -89,7 +91,8 @@ extension InventoryQueries {
     /// Only a member makes a webhook, and only its maker sees its URL.
     private func webhooks(madeBy user: UserID) throws -> [WebhookView] {
         let conversations = try chat.narrowedToAnswering().exports.conversations(ever: user)
-        let programs = try chat.collect(conversations) { try view.programs(in: $0) }.values
+        let programs = try chat.collect(conversations) { try ProgramRules.programs(view, in: $0) }
+            .values
         return try chat.collect(Array(programs.joined())) { try chat.programs.webhook($0) }.values
             .filter { $0.maker?.id == user }
     }

@@ -14,7 +14,8 @@ package struct InventoryQueries<View: RowView>: FeatureQueries {
     package func conversationList(of user: UserID?, _ listing: Listing) throws -> ConversationList {
         let last: ConversationID? = try listing.place()
         let isFarWalk = user == nil && view.remote != nil
-        let count = min(chat.clamp(listing.limit), isFarWalk ? Self.remoteStepsMax : .max)
+        let count = min(
+            chat.clamp(listing.limit), isFarWalk ? ChatQueries<View>.remoteStepsMax : .max)
         let answering = try chat.narrowedToAnswering()
         var ids: [ConversationID] = []
         if let user {
@@ -34,10 +35,10 @@ package struct InventoryQueries<View: RowView>: FeatureQueries {
             }
         }
         try chat.prefetch(ids.prefix(count).filter { !chat.isLocal($0.slot) }) {
-            (try view.head($0), try view.retention($0))
+            (try view.head($0), try RetentionRow.read(view, $0))
         }
         var (list, rowsRead) = (ConversationList(), 0)
-        if hasMetSilence { list.partial = true }
+        if chat.hasMetSilence { list.partial = true }
         for id in ids.prefix(count) where rowsRead < Self.memberRowsMax {
             // Friends who never wrote to each other have rows, but no conversation.
             if let head = try view.head(id) {
@@ -84,8 +85,9 @@ package struct InventoryQueries<View: RowView>: FeatureQueries {
         (shown.id, shown.kind, shown.title) = (id.description, "\(head.kind)", head.title)
         shown.memberCount = Int(clamping: head.memberCount)
         shown.messageCount = Int(clamping: head.m)
-        shown.lastAt = UTCTime(ms: try chat.times(of: id, head).shown(head.lastAtMs, of: head.seq)).iso
-        (shown.open, shown.exempt) = (head.isOpen, try view.retention(id).choice.isExempt)
+        shown.lastAt =
+            UTCTime(ms: try chat.times(of: id, head).shown(head.lastAtMs, of: head.seq)).iso
+        (shown.open, shown.exempt) = (head.isOpen, try RetentionRow.read(view, id).choice.isExempt)
         let wanted = head.kind == .direct ? head.memberCount : min(head.ownerCount, Self.ownersMax)
         try view.scanMembers(id) { user, row in
             rowsRead += 1

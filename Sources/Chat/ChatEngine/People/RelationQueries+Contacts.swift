@@ -33,7 +33,8 @@ extension RelationQueries {
         }
         // A deleted account has left its groups, but they still show its old name.
         func counts(_ other: UserID, _ row: MemberRow) throws -> Bool {
-            try question.areContacts ? row.isContact : row.left == nil || chat.account(other).isDeleted
+            try question.areContacts
+                ? row.isContact : row.left == nil || chat.account(other).isDeleted
         }
         func visit(_ conversation: ConversationID) throws {
             guard try view.member(conversation, user) != nil,
@@ -58,7 +59,8 @@ extension RelationQueries {
             try visit(conversation)
             return !strangers.isEmpty
         }
-        for conversation in question.unlisted where !strangers.isEmpty && chat.isInScope(conversation) {
+        for conversation in question.unlisted
+        where !strangers.isEmpty && chat.isInScope(conversation) {
             try visit(conversation)
         }
         return others.subtracting(strangers)

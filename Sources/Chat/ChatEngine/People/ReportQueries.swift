@@ -11,7 +11,7 @@ package struct ReportQueries<View: RowView>: FeatureQueries {
     }
 
     /// An open report as it is stored.
-    package func report(_ id: ReportID) throws -> Report? { try view.report(id) }
+    package func report(_ id: ReportID) throws -> Report? { try ReportRules.report(view, id) }
 
     /// How many reports are open, up to 1,000.
     package func openReportCount() throws -> Int {
@@ -58,7 +58,7 @@ package struct ReportQueries<View: RowView>: FeatureQueries {
             let entry = try report.conversation.flatMap({ try view.entry($0, report.seq) })?.entry,
             entry.from == report.user
         else { return [] }
-        return try uploads(for: entry)
+        return try chat.blobs.uploads(for: entry)
     }
 
     /// The reported message, if the reporter may read it and the reported user wrote it.

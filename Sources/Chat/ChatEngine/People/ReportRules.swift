@@ -10,14 +10,14 @@ struct ReportRules: Rules {
         var report = report
         report.copy?.endMs = innerMs &+ Report.Copy.lifeMs
         if let endMs = report.copy?.endMs {
-            if try rows.report(id) != nil { return }
+            if try ReportRules.report(rows, id) != nil { return }
             applier.set(ShardTable.reportCopies.key(at: endMs, id.bytes), true)
         }
         rows.put(.meta, ShardTable.reports.key(id.bytes), report)
     }
 
     func close(_ id: ReportID) throws {
-        if let copy = try rows.report(id)?.copy { forget(copy, of: id) }
+        if let copy = try ReportRules.report(rows, id)?.copy { forget(copy, of: id) }
         rows.delete(.meta, ShardTable.reports.key(id.bytes))
     }
 
@@ -33,7 +33,7 @@ struct ReportRules: Rules {
     }
 
     func expireCopy(of id: ReportID) throws {
-        guard var report = try rows.report(id), let copy = report.copy else { return }
+        guard var report = try ReportRules.report(rows, id), let copy = report.copy else { return }
         forget(copy, of: id)
         report.copy = nil
         rows.put(.meta, ShardTable.reports.key(id.bytes), report)
@@ -43,10 +43,8 @@ struct ReportRules: Rules {
         applier.set(ShardTable.reportCopies.key(at: copy.endMs, id.bytes), false)
         applier.events.append(.erasure)
     }
-}
 
-extension RowView {
-    func report(_ id: ReportID) throws -> Report? {
-        try row(.meta, ShardTable.reports.key(id.bytes))
+    static func report(_ view: some RowView, _ id: ReportID) throws -> Report? {
+        try view.row(.meta, ShardTable.reports.key(id.bytes))
     }
 }

@@ -60,7 +60,7 @@ extension ServerChange {
         case .revokeInvitations(let maker):
             visitor.fields(kind: 9, maker)
             try visitor.rule(in: .meta, since: 2, .urgent) {
-                try $0.rows.invitations(of: maker).forEach(ServerRules($0).forget)
+                try ServerRules.invitations($0.rows, of: maker).forEach(ServerRules($0).forget)
             }
         case .setRetention(let policy):
             visitor.fields(kind: 10, policy)

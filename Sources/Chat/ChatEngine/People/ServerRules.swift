@@ -11,7 +11,8 @@ struct ServerRules: Rules {
     fileprivate static var invitationsMax: Int { 2_000 }
 
     func setDefaultGroup(_ group: ConversationID, _ isOn: Bool) throws {
-        try Self.checkRoom(among: rows.defaultGroups(), for: [.setDefaultGroup(group, isOn)])
+        try Self.checkRoom(
+            among: ServerRules.defaultGroups(rows), for: [.setDefaultGroup(group, isOn)])
         applier.set(ShardTable.defaultGroups.key(group.bytes), isOn)
     }
 
@@ -38,7 +39,7 @@ struct ServerRules: Rules {
         guard invitation.terms.uses <= Self.usesMax else {
             throw ServiceError.invalid("uses", "at most \(Self.usesMax), or 0 for no limit")
         }
-        guard try rows.invitation(invitation.id) == nil else { return }
+        guard try ServerRules.invitation(rows, invitation.id) == nil else { return }
         if let maker = invitation.maker { try makeRoom(for: maker, key: invitation.key) }
         let expired: [InvitationID] = try rows.due(.invitationEnds, before: certainMs, limit: 4)
         for id in expired { try forget(id) }
@@ -48,12 +49,12 @@ struct ServerRules: Rules {
 
     /// At the limit, an invitation that is over gives way: no list shows it to be revoked.
     private func makeRoom(for maker: UserID, key: UInt64) throws {
-        let ids = try rows.invitations(of: maker)
+        let ids = try ServerRules.invitations(rows, of: maker)
         if ids.count < Self.invitationsMax { return }
         for nowMs in [certainMs, stampMs] {
             for id in ids {
-                guard let old = try rows.invitation(id) else { continue }
-                if try old.key < key || !rows.admits(old, nil, nowMs: nowMs) {
+                guard let old = try ServerRules.invitation(rows, id) else { continue }
+                if try old.key < key || !ServerRules.admits(rows, old, nil, nowMs: nowMs) {
                     return try forget(id)
                 }
             }
@@ -62,8 +63,8 @@ struct ServerRules: Rules {
     }
 
     func use(_ id: InvitationID, by user: UserID) throws {
-        guard var invitation = try rows.invitation(id),
-            try rows.admits(invitation, user, nowMs: stampMs)
+        guard var invitation = try ServerRules.invitation(rows, id),
+            try ServerRules.admits(rows, invitation, user, nowMs: stampMs)
         else { throw ServiceError.invitationOver }
         let key = ShardTable.invitationUses.key(id.bytes + user.bytes)
         guard try rows.get(.meta, key) == nil else { return }
@@ -74,7 +75,9 @@ struct ServerRules: Rules {
 
     func show(_ ids: [InvitationID], to user: UserID) throws {
         for id in ids {
-            guard var invitation = try rows.invitation(id), !invitation.seenBy.contains(user) else {
+            guard var invitation = try ServerRules.invitation(rows, id),
+                !invitation.seenBy.contains(user)
+            else {
                 continue
             }
             invitation.seenBy.append(user)
@@ -83,7 +86,7 @@ struct ServerRules: Rules {
     }
 
     func forget(_ id: InvitationID) throws {
-        guard let invitation = try rows.invitation(id) else { return }
+        guard let invitation = try ServerRules.invitation(rows, id) else { return }
         let uses: [TableRow<UserKind>] = try rows.rows(
             of: .invitationUses, prefix: id.bytes, limit: Self.usesMax)
         for use in uses { rows.delete(.meta, use.key) }
@@ -98,32 +101,32 @@ struct ServerRules: Rules {
             applier.set(ShardTable.invitationMakers.key(maker.bytes + id), isThere)
         }
     }
-}
 
-extension RowView {
-    func invitation(_ id: InvitationID) throws -> Invitation? {
-        try row(.meta, ShardTable.invitations.key(id.bytes))
+    static func invitation(_ view: some RowView, _ id: InvitationID) throws -> Invitation? {
+        try view.row(.meta, ShardTable.invitations.key(id.bytes))
     }
 
     /// All that a user has made, ascending, whether they work or not.
-    func invitations(of maker: UserID) throws -> [InvitationID] {
-        let found: [TableRow<Invitation>] = try rows(
+    static func invitations(_ view: some RowView, of maker: UserID) throws -> [InvitationID] {
+        let found: [TableRow<Invitation>] = try view.rows(
             of: .invitationMakers, prefix: maker.bytes, limit: ServerRules.invitationsMax)
         return found.map(\.id)
     }
 
     /// Whether an invitation has time and a use left for a user; nil: for somebody new.
-    func admits(_ invitation: Invitation, _ user: UserID?, nowMs: Milliseconds) throws -> Bool {
+    static func admits(
+        _ view: some RowView, _ invitation: Invitation, _ user: UserID?, nowMs: Milliseconds
+    ) throws -> Bool {
         let terms = invitation.terms
         guard nowMs < terms.expiresMs else { return false }
         if terms.uses == 0 || invitation.used < terms.uses { return true }
         guard let user else { return false }
-        return try get(.meta, ShardTable.invitationUses.key(invitation.id.bytes + user.bytes))
+        return try view.get(.meta, ShardTable.invitationUses.key(invitation.id.bytes + user.bytes))
             != nil
     }
 
-    func defaultGroups() throws -> [ConversationID] {
-        let found: [TableRow<ConversationKindTag>] = try rows(
+    static func defaultGroups(_ view: some RowView) throws -> [ConversationID] {
+        let found: [TableRow<ConversationKindTag>] = try view.rows(
             of: .defaultGroups, limit: ServerRules.defaultGroupsMax)
         return found.map(\.id)
     }

@@ -26,7 +26,7 @@ extension BotQueries {
         at seats: [(seat: BotSeat, known: BotEvent.Position?)], limit: Int, nowMs: Milliseconds
     ) throws -> [Result<BotNews?, ServiceError>] {
         try chat.collect(seats) { seat, known -> Result<BotNews?, ServiceError>? in
-            let found = try unlessSilent {
+            let found = try chat.unlessSilent {
                 try news(at: seat, after: known, limit: limit, nowMs: nowMs)
             }
             return found.map { .success($0) } ?? .failure(.shardIsDown)
@@ -38,7 +38,7 @@ extension BotQueries {
     package func news(
         at seat: BotSeat, after known: BotEvent.Position?, limit: Int, nowMs: Milliseconds
     ) throws -> BotNews? {
-        guard let cursor = try view.cursor(of: seat.bot, in: seat.conversation),
+        guard let cursor = try ProgramRules.cursor(view, of: seat.bot, in: seat.conversation),
             let channel = try channel(seat.conversation, of: seat.bot),
             let settings = try chat.programs.botSettings(seat.bot)
         else { return nil }
@@ -56,7 +56,8 @@ extension BotQueries {
             }
             for entry in page.entries {
                 let ageMs = nowMs - min(entry.atMs, nowMs)
-                if !chat.isLocal(channel.id.slot), ageMs < Self.authorWaitMs, case .message = entry.body,
+                if !chat.isLocal(channel.id.slot), ageMs < Self.authorWaitMs,
+                    case .message = entry.body,
                     try chat.user(entry.from) == nil
                 {
                     return news
@@ -86,7 +87,8 @@ extension BotQueries {
     /// listens by Magpie's own protocol moves no cursor, so any later entry of the bot counts too.
     package func undeliveredCommand(_ seq: EntrySequence, at seat: BotSeat) throws -> SlashCommand?
     {
-        guard let cursor = try view.cursor(of: seat.bot, in: seat.conversation), cursor < seq,
+        guard let cursor = try ProgramRules.cursor(view, of: seat.bot, in: seat.conversation),
+            cursor < seq,
             let channel = try channel(seat.conversation, of: seat.bot),
             let settings = try chat.programs.botSettings(seat.bot),
             let entry = try entry(seq, in: channel.id, for: seat.bot),
@@ -155,7 +157,8 @@ extension BotQueries {
         throws -> Entry?
     {
         guard seq > 0 else { return nil }
-        return try chat.page(of: conversation, asker: user, anchor: .after(seq - 1), limit: 1)?.entries
+        return try chat.page(of: conversation, asker: user, anchor: .after(seq - 1), limit: 1)?
+            .entries
             .first { $0.seq == seq }
     }
 }

@@ -71,7 +71,8 @@ extension BotQueries {
                 of: conversation, asker: bot, anchor: anchor, limit: count,
                 hasReplies: false)
         }
-        var page = try chat.threads.thread(root, in: conversation, asker: bot, anchor: anchor, limit: count)
+        var page = try chat.threads.thread(
+            root, in: conversation, asker: bot, anchor: anchor, limit: count)
         if let first = page?.root, case .after(let seq) = anchor, seq < root {
             page?.entries.insert(first, at: 0)
         }

@@ -74,7 +74,8 @@ extension BotQueries {
     func withReplies(_ messages: [BotMessage], in conversation: ConversationID, for bot: UserID)
         throws -> [BotMessage]
     {
-        let threads = try chat.threads.threads(of: messages.map(\.stamp.seq), in: conversation, asker: bot)
+        let threads = try chat.threads.threads(
+            of: messages.map(\.stamp.seq), in: conversation, asker: bot)
         return messages.map { message in
             guard let thread = threads.first(where: { $0.root == message.stamp.seq }) else {
                 return message

@@ -46,7 +46,7 @@ package struct BotQueries<View: RowView>: FeatureQueries {
         guard let head = try view.head(channel.id) else { return channel }
         var channel = channel
         channel.createdAtMs = try stamp(of: 1, in: channel.id)?.atMs ?? head.lastAtMs
-        channel.purpose = try view.groupProfile(channel.id).description ?? ""
+        channel.purpose = try ConversationRules.groupProfile(view, channel.id).description ?? ""
         return channel
     }
 
@@ -102,7 +102,7 @@ package struct BotQueries<View: RowView>: FeatureQueries {
     package func seatsWithNews(of bot: UserID?, after last: [UInt8]?, limit: Int) throws
         -> (seats: [BotSeat], last: [UInt8]?, isPartial: Bool)
     {
-        let owners = shards.owners(of: .conversations).filter { scope?.contains($0) ?? true }
+        let owners = shards.owners(of: .conversations).filter { chat.scope?.contains($0) ?? true }
         let parts = try chat.collect(owners) { shard -> [TableRow<ConversationKindTag>]? in
             try view.rows(
                 of: .botSeats, in: shards.tablePrefixes(of: shard), prefix: bot?.bytes ?? [],
@@ -112,13 +112,13 @@ package struct BotQueries<View: RowView>: FeatureQueries {
             .prefix(limit)
         let seats = try chat.collect(rows) { row -> BotSeat? in
             guard let bot = UserID(bytes: row.place.prefix(16)),
-                let cursor = try view.cursor(of: bot, in: row.id),
+                let cursor = try ProgramRules.cursor(view, of: bot, in: row.id),
                 try view.head(row.id)?.seq ?? 0 > cursor
             else { return nil }
             return BotSeat(bot, in: row.id)
         }
         let next = rows.count == limit ? rows.last.map { Array($0.place) } : nil
-        return (seats.values, next, hasMetSilence)
+        return (seats.values, next, chat.hasMetSilence)
     }
 
     /// The person or bot of a name; nil if the asker knows of none.

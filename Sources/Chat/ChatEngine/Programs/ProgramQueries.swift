@@ -6,13 +6,16 @@ package struct ProgramQueries<View: RowView>: FeatureQueries {
     let chat: ChatQueries<View>
 
     /// Nil unless the account is a bot's.
-    package func botSettings(_ bot: UserID) throws -> BotSettings? { try view.botSettings(bot) }
+    package func botSettings(_ bot: UserID) throws -> BotSettings? {
+        try ProgramRules.botSettings(view, bot)
+    }
 
     /// A bot; nil for every other account.
     package func bot(_ bot: UserID) throws -> BotView? {
         guard let settings = try botSettings(bot), let user = try chat.user(bot) else { return nil }
         return BotView(
-            user: user, eventsURL: settings.eventsURL, hasToken: try !view.devices(bot).isEmpty)
+            user: user, eventsURL: settings.eventsURL,
+            hasToken: try !DeviceRow.all(view, bot).isEmpty)
     }
 
     /// All bots, by user name.
@@ -43,13 +46,13 @@ package struct ProgramQueries<View: RowView>: FeatureQueries {
 
     /// The webhooks of a group, the oldest first.
     package func webhooks(in group: ConversationID) throws -> [WebhookView] {
-        try view.programs(in: group).compactMap { try webhook($0) }
+        try ProgramRules.programs(view, in: group).compactMap { try webhook($0) }
             .sorted { ($0.createdAtMs, $0.id) < ($1.createdAtMs, $1.id) }
     }
 
     /// Throws unless a user may manage the webhooks of a group.
     package func checkWebhookAccess(_ group: ConversationID, by user: UserID) throws {
-        _ = try view.webhookAccess(group, by: user)
+        _ = try ProgramRules.webhookAccess(view, group, by: user)
     }
 
     /// Throws unless a group takes another webhook.
@@ -57,13 +60,13 @@ package struct ProgramQueries<View: RowView>: FeatureQueries {
         guard let head = try view.head(group), head.kind == .group, head.memberCount > 0 else {
             throw ServiceError(.notFound, "no such group")
         }
-        try view.checkRoom(for: [.webhook], in: group)
+        try ProgramRules.checkRoom(view, for: [.webhook], in: group)
     }
 
     /// The bots and webhooks among the members; nil for strangers.
     package func programs(in conversation: ConversationID, asker: UserID) throws -> [UserView]? {
         guard try chat.isMember(asker, of: conversation) else { return nil }
-        return try view.programs(in: conversation).compactMap { try chat.user($0) }
+        return try ProgramRules.programs(view, in: conversation).compactMap { try chat.user($0) }
     }
 
     /// Throws for a program.

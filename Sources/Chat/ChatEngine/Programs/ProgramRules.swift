@@ -45,7 +45,8 @@ struct ProgramRules: Rules {
 
     func moveCursor(of bot: UserID, in conversation: ConversationID, to seq: EntrySequence) throws {
         guard let head = try rows.head(conversation),
-            let cursor = try rows.cursor(of: bot, in: conversation), cursor < min(seq, head.seq)
+            let cursor = try ProgramRules.cursor(rows, of: bot, in: conversation),
+            cursor < min(seq, head.seq)
         else { return }
         rows.put(.conversations, KeySchema.program(conversation, bot), min(seq, head.seq))
     }
@@ -92,7 +93,7 @@ struct ProgramRules: Rules {
         guard try rows.account(bot).status == .active else {
             throw ServiceError(.conflict, "this bot is disabled: enable its account first")
         }
-        for (old, _) in try rows.devices(bot) where old != device {
+        for (old, _) in try DeviceRow.all(rows, bot) where old != device {
             try UserRules(applier).revoke(bot, old)
         }
         try UserRules(applier).openDevice(bot, device, name: "")
@@ -107,7 +108,9 @@ struct ProgramRules: Rules {
     }
 
     private func settings(of bot: UserID) throws -> BotSettings {
-        guard let settings = try rows.botSettings(bot) else { throw ServiceError.noBot }
+        guard let settings = try ProgramRules.botSettings(rows, bot) else {
+            throw ServiceError.noBot
+        }
         return settings
     }
 
@@ -135,7 +138,7 @@ struct ProgramRules: Rules {
             }
             return head
         }
-        return try rows.webhookAccess(group, by: actor)
+        return try ProgramRules.webhookAccess(rows, group, by: actor)
     }
 
     func bots(among users: [UserID]) -> [UserID] { users.filter { applier.programs[$0] == .bot } }
@@ -145,7 +148,7 @@ struct ProgramRules: Rules {
         let kinds = joining.compactMap { applier.programs[$0] }
         if kinds.isEmpty { return }
         guard role != .owner else { throw ServiceError.programAsOwner }
-        try rows.checkRoom(for: kinds, in: group)
+        try ProgramRules.checkRoom(rows, for: kinds, in: group)
     }
 
     /// Writes the row of a new member, and for a program the rows by which it is found.
@@ -174,9 +177,62 @@ struct ProgramRules: Rules {
     func dismissPrograms(of group: ConversationID, by actor: UserID, _ head: inout HeadRow)
         throws
     {
-        for user in try rows.programs(in: group) {
+        for user in try ProgramRules.programs(rows, in: group) {
             try MemberRules(applier).remove(user, from: group, by: actor, .owner, head)
             head = try rows.head(group) ?? head
+        }
+    }
+
+    /// Nil unless the account is a bot's.
+    static func botSettings(_ view: some RowView, _ bot: UserID) throws -> BotSettings? {
+        try view.row(.accounts, KeySchema.botSettings(bot))
+    }
+
+    /// The entry up to which a program has had its events; nil unless it is a member.
+    static func cursor(_ view: some RowView, of program: UserID, in conversation: ConversationID)
+        throws -> EntrySequence?
+    {
+        try view.row(.conversations, KeySchema.program(conversation, program))
+    }
+
+    /// The programs among the members, ascending.
+    static func programs(_ view: some RowView, in conversation: ConversationID) throws -> [UserID] {
+        var found: [UserID] = []
+        try view.scan(.conversations, prefix: KeySchema.programs(conversation)) { rest, _ in
+            if let user = UserID(bytes: rest) { found.append(user) }
+            return true
+        }
+        return found
+    }
+
+    /// The head of a group whose webhooks a user may manage. Throws for everybody else.
+    static func webhookAccess(_ view: some RowView, _ group: ConversationID, by user: UserID) throws
+        -> HeadRow
+    {
+        guard let member = try view.member(group, user), let head = try view.head(group) else {
+            throw ServiceError(.notFound, "no such conversation")
+        }
+        guard head.kind == .group, member.role >= .admin, member.program == nil else {
+            throw ServiceError(.permissionDenied, "only admins of a group manage its webhooks")
+        }
+        return head
+    }
+
+    /// Throws unless a group, or a new one (nil), takes more programs of these kinds.
+    static func checkRoom(_ view: some RowView, for kinds: [ProgramKind], in group: ConversationID?)
+        throws
+    {
+        var all = kinds
+        if let group {
+            guard try view.head(group)?.keyEpoch == nil else {
+                throw ServiceError.programAndEncrypted
+            }
+            all += try programs(view, in: group).compactMap { try view.member(group, $0)?.program }
+        }
+        for kind in [ProgramKind.bot, .webhook]
+        where all.count(where: { $0 == kind }) > kind.perGroupMax {
+            throw ServiceError(
+                .conflict, "a group has at most \(kind.perGroupMax) \(kind)s: remove one first")
         }
     }
 }
@@ -190,53 +246,6 @@ extension ShardTable {
         switch program {
         case .bot: botSeats.key(user.bytes + [kind.rawValue] + conversation.bytes, in: shard)
         case .webhook: webhooks.key(conversation.bytes + user.bytes, in: shard)
-        }
-    }
-}
-
-extension RowView {
-    /// Nil unless the account is a bot's.
-    func botSettings(_ bot: UserID) throws -> BotSettings? {
-        try row(.accounts, KeySchema.botSettings(bot))
-    }
-
-    /// The entry up to which a program has had its events; nil unless it is a member.
-    func cursor(of program: UserID, in conversation: ConversationID) throws -> EntrySequence? {
-        try row(.conversations, KeySchema.program(conversation, program))
-    }
-
-    /// The programs among the members, ascending.
-    func programs(in conversation: ConversationID) throws -> [UserID] {
-        var found: [UserID] = []
-        try scan(.conversations, prefix: KeySchema.programs(conversation)) { rest, _ in
-            if let user = UserID(bytes: rest) { found.append(user) }
-            return true
-        }
-        return found
-    }
-
-    /// The head of a group whose webhooks a user may manage. Throws for everybody else.
-    func webhookAccess(_ group: ConversationID, by user: UserID) throws -> HeadRow {
-        guard let member = try member(group, user), let head = try head(group) else {
-            throw ServiceError(.notFound, "no such conversation")
-        }
-        guard head.kind == .group, member.role >= .admin, member.program == nil else {
-            throw ServiceError(.permissionDenied, "only admins of a group manage its webhooks")
-        }
-        return head
-    }
-
-    /// Throws unless a group, or a new one (nil), takes more programs of these kinds.
-    func checkRoom(for kinds: [ProgramKind], in group: ConversationID?) throws {
-        var all = kinds
-        if let group {
-            guard try head(group)?.keyEpoch == nil else { throw ServiceError.programAndEncrypted }
-            all += try programs(in: group).compactMap { try member(group, $0)?.program }
-        }
-        for kind in [ProgramKind.bot, .webhook]
-        where all.count(where: { $0 == kind }) > kind.perGroupMax {
-            throw ServiceError(
-                .conflict, "a group has at most \(kind.perGroupMax) \(kind)s: remove one first")
         }
     }
 }

@@ -37,7 +37,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
     /// A device's subscription, also one that has ended.
     package func storedSubscription(_ user: UserID, _ device: DeviceID) throws -> PushSubscription?
     {
-        try view.subscriptions(user).byDevice[device]
+        try SubscriptionsRow.read(view, user).byDevice[device]
     }
 
     /// A device's subscription, unless it has ended: by its time, by a new key of the cluster,
@@ -49,7 +49,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
         guard let subscription = try storedSubscription(user, device),
             subscription.expiresAtMs ?? .max > nowMs,
             try view.account(user).guestUntilMs ?? .max > nowMs,
-            try subscription.keyNumber == view.clusterKey()?.generation ?? 0,
+            try subscription.keyNumber == ClusterRules.clusterKey(view)?.generation ?? 0,
             try !chat.secondFactor.isMissing(for: user),
             let row: DeviceRow = try view.row(.accounts, KeySchema.device(user, device))
         else { return nil }
@@ -69,7 +69,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
     ) throws {
         try view.scanMembers(conversation) { user, member in
             guard member.left == nil else { return true }
-            let row = try view.subscriptions(user)
+            let row = try SubscriptionsRow.read(view, user)
             if try !row.byDevice.isEmpty && view.marks(conversation, user, member).threadsRead < seq
             {
                 for (device, subscription) in row.ascending { body(user, device, subscription) }
@@ -105,7 +105,8 @@ package struct PushQueries<View: RowView>: FeatureQueries {
             else { return true }
             let sender = entry.from
             isHeard[sender] =
-                try isHeard[sender] ?? !chat.relations.standing(of: sender, with: user, names).isBlocked
+                try isHeard[sender] ?? !chat.relations.standing(of: sender, with: user, names)
+                .isBlocked
             guard isHeard[sender] == true else { return true }
             found = (entry, claim)
             return claim < .mention
@@ -140,7 +141,10 @@ package struct PushQueries<View: RowView>: FeatureQueries {
             }
             return message.content.isHiddenReply ? nil : (entry, .chatter)
         case .edit(let target, _):
-            guard try chat.mentions.mentioningEntry(of: user, in: conversation, at: target) == entry.seq else {
+            guard
+                try chat.mentions.mentioningEntry(of: user, in: conversation, at: target)
+                    == entry.seq
+            else {
                 return nil
             }
             let message = try view.existingEntry(conversation, target).entry

@@ -13,7 +13,7 @@ struct PushRules: Rules {
     }
 
     func unsubscribe(_ user: UserID, _ device: DeviceID, endpoint: String?) throws {
-        let present = try rows.subscriptions(user).byDevice[device]?.endpoint
+        let present = try SubscriptionsRow.read(rows, user).byDevice[device]?.endpoint
         if endpoint == nil || endpoint == present { try setSubscription(user, device, nil) }
     }
 
@@ -26,7 +26,7 @@ struct PushRules: Rules {
     func setSubscription(
         _ user: UserID, _ device: DeviceID, _ subscription: PushSubscription?
     ) throws {
-        var row = try rows.subscriptions(user)
+        var row = try SubscriptionsRow.read(rows, user)
         if row.byDevice[device] == subscription { return }
         row.byDevice[device] = subscription
         if row.byDevice.isEmpty {

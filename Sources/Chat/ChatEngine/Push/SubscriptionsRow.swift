@@ -10,6 +10,10 @@ struct SubscriptionsRow: StoredRow {
     var ascending: [(key: DeviceID, value: PushSubscription)] {
         byDevice.sorted { $0.key < $1.key }
     }
+
+    static func read(_ view: some RowView, _ user: UserID) throws -> SubscriptionsRow {
+        try view.row(.accounts, KeySchema.subscriptions(user)) ?? SubscriptionsRow()
+    }
 }
 
 extension SubscriptionsRow {
@@ -27,11 +31,5 @@ extension SubscriptionsRow {
             writer.write(id: device)
             subscription.write(to: &writer)
         }
-    }
-}
-
-extension RowView {
-    func subscriptions(_ user: UserID) throws -> SubscriptionsRow {
-        try row(.accounts, KeySchema.subscriptions(user)) ?? SubscriptionsRow()
     }
 }

@@ -36,7 +36,7 @@ extension ChatQueries {
         whole.isOpen = member.left == nil && head.isOpen
         whole.isAdminsOnly = member.left == nil && head.isAdminsOnly
         if member.left == nil, head.kind == .group {
-            whole.profile = try view.groupProfile(conversation)
+            whole.profile = try ConversationRules.groupProfile(view, conversation)
         }
         whole.retention = try retention.retention(of: conversation)
         if state.isDeleted { whole.retention.expiredSeq = state.head }
@@ -48,7 +48,7 @@ extension ChatQueries {
     /// none: the present ones would tell them what happened since.
     private func pins(in sight: Sight) throws -> [EntrySequence] {
         if sight.hasLeft { return [] }
-        return try view.pins(sight.conversation).filter(sight.stretches.contains)
+        return try ConversationRules.pins(view, sight.conversation).filter(sight.stretches.contains)
     }
 
     /// The part of a conversation that changes often, or nil. One who left sees it as it was then.
@@ -113,7 +113,7 @@ extension ChatQueries {
         let skipper = try ReplySkipper(sight, view, keepsStandIns: false)
         let spans = try skipper.find(1..<sight.last + 1, isReversed: true, count: 64).spans
         try prefetch(in: sight.conversation, spans) {
-            try view.scanEntries(sight.conversation, ClosedRange($0)) { _ in true }
+            try StoredEntry.scan(view, sight.conversation, ClosedRange($0)) { _ in true }
         }
         var expiredSeq: EntrySequence = 0
         for seq in spans.flatMap({ $0.reversed() }) {
@@ -216,11 +216,12 @@ extension EntryBody {
     }
 }
 
-extension RowView {
+extension ConversationRules {
     /// All pinned messages, ascending.
-    func pins(_ conversation: ConversationID) throws -> [EntrySequence] {
+    static func pins(_ view: some RowView, _ conversation: ConversationID) throws -> [EntrySequence]
+    {
         var pins: [EntrySequence] = []
-        try scan(.conversations, prefix: KeySchema.pins(conversation)) { rest, _ in
+        try view.scan(.conversations, prefix: KeySchema.pins(conversation)) { rest, _ in
             if let seq = OrderedKey.integer(UInt64.self, in: rest, at: 0) { pins.append(seq) }
             return true
         }

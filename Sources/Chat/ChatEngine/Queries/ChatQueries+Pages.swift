@@ -22,7 +22,7 @@ extension ChatQueries {
     package func visit(
         _ group: ConversationID, asker: UserID, anchor: PageAnchor = .newest, limit: Int? = nil
     ) throws -> PageView {
-        let head = try view.group(for: Admission(group, .openGroup), of: asker)
+        let head = try MemberRules.group(view, for: Admission(group, .openGroup), of: asker)
         let floor = head.openSince ?? head.seq + 1
         let visitor = MemberRow(role: .member, joinedSeq: floor, floor: floor, joinedM: 0)
         return try page(for: Reader(asker, as: visitor, in: group, head, view), anchor, limit)

@@ -80,7 +80,9 @@ package struct ChatQueries<View: RowView> {
         let account = try view.account(user)
         (shown.isGuest, shown.isDeleted) = (account.isGuest, account.isDeleted)
         (shown.isBot, shown.isRestricted) = (account.program != nil, account.isRestricted)
-        if account.program == .bot { shown.commands = try view.botSettings(user)?.commands ?? [] }
+        if account.program == .bot {
+            shown.commands = try ProgramRules.botSettings(view, user)?.commands ?? []
+        }
         return shown
     }
 
@@ -117,7 +119,7 @@ package struct ChatQueries<View: RowView> {
 
     /// A user's devices, ascending by id.
     package func devices(_ user: UserID) throws -> [DeviceView] {
-        try view.devices(user).map { id, row in
+        try DeviceRow.all(view, user).map { id, row in
             DeviceView(id: id, name: row.name, createdAtMs: row.createdAtMs, usedAtMs: row.usedAtMs)
         }
     }

@@ -32,9 +32,11 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
         of conversation: ConversationID, for reader: UserID?
     ) throws -> (line: String, name: String)? {
         guard let head = try view.head(conversation) else { return nil }
-        var (title, profile) = (head.title, try view.groupProfile(conversation))
+        var (title, profile) = (head.title, try ConversationRules.groupProfile(view, conversation))
         if let reader {
-            guard let shown = try self.chat.conversation(conversation, asker: reader) else { return nil }
+            guard let shown = try self.chat.conversation(conversation, asker: reader) else {
+                return nil
+            }
             (title, profile) = (shown.title, shown.profile)
         }
         let pair = head.kind == .direct ? try view.audience(conversation).members : []
@@ -80,7 +82,7 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
                 try chat.page(of: conversation, after: seq, limit: limit)
             }
         let isMember = try reader.map { try self.chat.isMember($0, of: conversation) } ?? true
-        let pins = isMember ? try view.pins(conversation) : []
+        let pins = isMember ? try ConversationRules.pins(view, conversation) : []
         let messages = found?.entries.compactMap { entry -> ExportedMessage? in
             guard case .message(var message) = entry.body, !message.isErased else { return nil }
             // Without their keys, the files are of no use to anybody.
@@ -175,7 +177,8 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
     /// A user's picture, and where their export has it.
     package func exportPicture(of user: UserID) throws -> (path: String, record: BlobRecord)? {
         guard let id = try self.chat.user(user).flatMap({ BlobID($0.avatar) }),
-            let record = try chat.blobs.blob(id), try chat.blobs.name(of: record, at: .profile(user)) != nil
+            let record = try chat.blobs.blob(id),
+            try chat.blobs.name(of: record, at: .profile(user)) != nil
         else { return nil }
         let subtype = record.type.drop { $0 != "/" }.dropFirst().prefix { $0 != "+" && $0 != ";" }
         return (ShownName.fileName("picture.\(subtype)"), record)

@@ -37,9 +37,10 @@ package struct SearchQueries<View: RowView>: FeatureQueries {
         of asker: UserID, besides unlisted: [ConversationID], needsTitles: Bool = false
     ) throws -> Reach {
         var list = try chat.list.currentList(of: asker)
-        var reach = Reach(isComplete: list.count < Self.listMax)
+        var reach = Reach(isComplete: list.count < ListQueries<View>.listMax)
         reach.spans.reserveCapacity(list.count)
-        for place in list.parts.indices where scope?.contains(shards.dataShards[place]) ?? true {
+        for place in list.parts.indices where chat.scope?.contains(shards.dataShards[place]) ?? true
+        {
             for index in list.parts[place].items.indices {
                 let item = list.parts[place].items[index]
                 if item.floor > 0, !needsTitles {
@@ -65,7 +66,7 @@ package struct SearchQueries<View: RowView>: FeatureQueries {
     package func hasFeedWork(_ conversation: ConversationID) throws -> Bool {
         guard chat.isLocal(conversation.slot) else { return false }
         var isFound = false
-        try view.visitWork(conversation, .feeds) { _, _ in isFound = true }
+        try FeedRules.visitWork(view, conversation, .feeds) { _, _ in isFound = true }
         return isFound
     }
 

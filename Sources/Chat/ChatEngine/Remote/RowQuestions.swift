@@ -37,7 +37,9 @@ struct ChangesQuestion: RowQuestion, PortableRecord {
     var ownTurn: Turn
     var known: [ShardTurn]
 
-    func answer(in queries: ChatQueries<some RowView>) throws -> Part { try queries.feeds.answer(self) }
+    func answer(in queries: ChatQueries<some RowView>) throws -> Part {
+        try queries.feeds.answer(self)
+    }
 
     static var blank: Self { Self(user: .zero, last: nil, ownTurn: 0, known: []) }
 

@@ -17,14 +17,14 @@ struct RetentionDelay: StoredRow, PortableRecord {
     }
 }
 
-extension RowView {
-    func retentionPolicy() throws -> RetentionPolicy {
-        try row(.meta, ShardTable.retentionPolicy.key()) ?? RetentionPolicy()
+extension RetentionRules {
+    static func policy(_ view: some RowView) throws -> RetentionPolicy {
+        try view.row(.meta, ShardTable.retentionPolicy.key()) ?? RetentionPolicy()
     }
 
     /// That of the last change, also after it has passed.
-    func retentionDelay() throws -> RetentionDelay? {
-        try row(.meta, ShardTable.retentionDelay.key())
+    static func delay(_ view: some RowView) throws -> RetentionDelay? {
+        try view.row(.meta, ShardTable.retentionDelay.key())
     }
 }
 
@@ -34,9 +34,9 @@ extension RetentionRules {
     ///
     /// - Parameter delayMs: 0 ends a delay that is running. Nil begins none, and lets that go on.
     func setRetention(_ policy: RetentionPolicy, delayMs: Milliseconds?) throws {
-        let last = try rows.retentionDelay()
+        let last = try RetentionRules.delay(rows)
         let running = last.flatMap { innerMs < $0.untilMs ? $0.meanwhile : nil }
-        let meanwhile = policy.keeping(whatIsKeptBy: try running ?? rows.retentionPolicy())
+        let meanwhile = policy.keeping(whatIsKeptBy: try running ?? RetentionRules.policy(rows))
         // A change of another limit must not cut a longer delay short.
         let untilMs = delayMs == 0 ? 0 : max(innerMs &+ (delayMs ?? 0), last?.untilMs ?? 0)
         rows.put(.meta, ShardTable.retentionPolicy.key(), policy)

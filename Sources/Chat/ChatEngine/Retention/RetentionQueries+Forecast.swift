@@ -51,7 +51,7 @@ extension RetentionQueries {
         var (forecast, left) = (RetentionForecast(), entriesMax)
         var upcoming = try cursor.map(Place.init(cursor:)) ?? next(after: nil)
         while var place = upcoming, left > 0 {
-            var row = try view.retention(place.conversation)
+            var row = try RetentionRow.read(view, place.conversation)
             if only != nil { row.choice.isExempt = false }
             left -= chat.isLocal(place.conversation.slot) ? Self.conversationCost : Self.remoteCost
             try count(&place, row, policy.inForce(row.choice), wallMs, &forecast, &left)
@@ -71,12 +71,12 @@ extension RetentionQueries {
             let time = try ShardTime(of: chat.shard(conversation.slot), view, wallMs: wallMs)
         else { return place.seq = .max }
         let received = try readByAll(in: conversation, row, rule: rule) ?? 0
-        let lastImported = try view.imports(conversation)?.lastSeq ?? 0
+        let lastImported = try ImportsRow.read(view, conversation)?.lastSeq ?? 0
         place.seq = max(place.seq, rule.text == nil ? row.filesSeq : row.textSeq)
         while let seqs = RetentionRow.stretch(after: place.seq, upTo: head.seq) {
             let times = try time.sendingTimes(of: seqs, in: conversation, view)
             place.seq = seqs.upperBound
-            try view.scanEntries(conversation, seqs) { entry in
+            try StoredEntry.scan(view, conversation, seqs) { entry in
                 left -= 1
                 guard case .message(let message) = entry.body else { return true }
                 func isOver(_ lifetime: Lifetime?) -> Bool {
@@ -105,18 +105,20 @@ extension RetentionQueries {
     }
 }
 
-extension RowView {
+extension StoredEntry {
     /// Visits a stretch of a conversation in order, until `body` answers false.
-    func scanEntries(
+    static func scan(
+        _ view: some RowView,
         _ conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>,
         _ body: (Entry) throws -> Bool
     ) throws {
-        try scan(
+        try view.scan(
             .entries, from: KeySchema.entry(conversation, seqs.lowerBound),
             to: KeySchema.entry(conversation, seqs.upperBound &+ 1), isReversed: false
         ) { key, value in
             try body(
-                decode(.entries, [UInt8](key)) { try StoredEntry(key: key, value: value) }.entry)
+                view.decode(.entries, [UInt8](key)) { try StoredEntry(key: key, value: value) }
+                    .entry)
         }
     }
 }

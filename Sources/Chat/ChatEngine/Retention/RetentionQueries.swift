@@ -33,7 +33,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
     let chat: ChatQueries<View>
 
     /// The operator's choices.
-    package func retentionPolicy() throws -> RetentionPolicy { try view.retentionPolicy() }
+    package func retentionPolicy() throws -> RetentionPolicy { try RetentionRules.policy(view) }
 
     /// The operator's choices, with the exemptions and a change that still waits.
     package func serverRetention(wallMs: Milliseconds) throws -> ServerRetention {
@@ -54,7 +54,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
 
     /// Apply cannot check a delay in another shard, so this node's clock has no say in its end.
     private func runningDelay() throws -> RetentionDelay? {
-        guard let delay = try view.retentionDelay(),
+        guard let delay = try RetentionRules.delay(view),
             let stamp: StampRow = try view.row(.meta, KeySchema.stamp(shard: 0)),
             stamp.innerMs < delay.untilMs
         else { return nil }
@@ -70,7 +70,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
     }
 
     func retention(of conversation: ConversationID) throws -> RetentionView {
-        let (row, policy) = (try view.retention(conversation), try retentionPolicy())
+        let (row, policy) = (try RetentionRow.read(view, conversation), try retentionPolicy())
         var shown = RetentionView()
         (shown.inForce, shown.maximum) = (policy.inForce(row.choice), policy.maximum)
         shown.expiredSeq = row.textSeq
@@ -94,7 +94,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
     /// The last seq that all people have read, also in the threads that count for them; nil where
     /// that ends nothing.
     package func readByAll(in conversation: ConversationID) throws -> EntrySequence? {
-        let row = try view.retention(conversation)
+        let row = try RetentionRow.read(view, conversation)
         return try readByAll(in: conversation, row, rule: retentionPolicy().inForce(row.choice))
     }
 
@@ -136,7 +136,8 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
         let ranges = try [false, true].compactMap {
             try dueRange(ofFiles: $0, upTo: head.seq, received: received, terms)
         }
-        return ranges.isEmpty ? chat.oldData.oldTombstones(in: conversation, head, terms.row) : ranges
+        return ranges.isEmpty
+            ? chat.oldData.oldTombstones(in: conversation, head, terms.row) : ranges
     }
 
     /// The next step of a conversation's deletion; nil if there is none.
@@ -159,7 +160,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
         in conversation: ConversationID, wallMs: Milliseconds
     ) throws -> [DueRange] {
         guard let terms = try terms(in: conversation, wallMs: wallMs),
-            let imports = try view.imports(conversation)
+            let imports = try ImportsRow.read(view, conversation)
         else { return [] }
         guard imports.indexedSeq >= imports.lastSeq else {
             let index = Command.retention(conversation, .indexImports)
@@ -170,7 +171,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
 
     /// Nil where nothing expires.
     private func terms(in conversation: ConversationID, wallMs: Milliseconds) throws -> Terms? {
-        let (row, policy) = (try view.retention(conversation), try enforcedPolicy())
+        let (row, policy) = (try RetentionRow.read(view, conversation), try enforcedPolicy())
         let rule = policy.inForce(row.choice)
         guard rule.text != nil || rule.files != nil,
             let time = try ShardTime(of: chat.shard(conversation.slot), view, wallMs: wallMs),
@@ -214,7 +215,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
     private func dueImports(ofFiles: Bool, _ terms: Terms) throws -> DueRange? {
         let (conversation, nowMs) = (terms.conversation, terms.time.innerMs)
         guard let ms = terms.lifetime(ofFiles: ofFiles, at: 0)?.ms, ms <= nowMs else { return nil }
-        let due = try view.stragglers(conversation, ofFiles: ofFiles, sentUpTo: nowMs - ms)
+        let due = try Straggler.oldest(view, conversation, ofFiles: ofFiles, sentUpTo: nowMs - ms)
         guard let sentMs = due.last?.sentMs else { return nil }
         let change = RetentionChange.expireImports(
             sentUpToMs: sentMs, isOfFiles: ofFiles, revision: terms.row.revision,
@@ -231,7 +232,7 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
             guard case .message(let message) = entry.body else { return [] }
             return message.content.blobs.map { ($0, entry.from) }
         }
-        try chat.prefetch(files.map(\.id), blob)
+        try chat.prefetch(files.map(\.id), chat.blobs.blob)
         return try files.filter { try chat.blobs.blob($0.id)?.uploader == $0.sender }.map(\.id)
     }
 }

@@ -56,10 +56,8 @@ struct RetentionRow: StoredRow, PortableRecord {
         try coder.field("sparedUntilMs", &sparedUntilMs, shown: \.asTime)
         try coder.field("droppedSeq", &droppedSeq, as: .trailing, shown: \.unlessZero)
     }
-}
 
-extension RowView {
-    func retention(_ conversation: ConversationID) throws -> RetentionRow {
-        try row(.conversations, KeySchema.retention(conversation)) ?? RetentionRow()
+    static func read(_ view: some RowView, _ conversation: ConversationID) throws -> RetentionRow {
+        try view.row(.conversations, KeySchema.retention(conversation)) ?? RetentionRow()
     }
 }

@@ -12,7 +12,7 @@ struct RetentionRules: Rules {
         else {
             throw ServiceError(.notFound, "no such conversation")
         }
-        let row = try rows.retention(conversation)
+        let row = try RetentionRow.read(rows, conversation)
         func requireDue(_ revision: UInt64, _ dueMs: Milliseconds) throws {
             guard revision == row.revision, !row.choice.isExempt, dueMs <= innerMs else {
                 throw ServiceError(.conflict, "these messages are not due")
@@ -81,7 +81,7 @@ struct RetentionRules: Rules {
 
     /// One command drops as many entries as it can expire, so dropping keeps pace.
     private func dropExpired(in conversation: ConversationID, _ head: inout HeadRow) throws {
-        var row = try rows.retention(conversation)
+        var row = try RetentionRow.read(rows, conversation)
         guard let seqs = row.nextToDrop(below: head.seq) else { return }
         try drop(seqs, of: conversation)
         row.droppedSeq = seqs.upperBound

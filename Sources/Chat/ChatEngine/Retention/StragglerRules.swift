@@ -11,6 +11,23 @@ struct Straggler {
     /// In inner time.
     let sentMs: Milliseconds
     let seq: EntrySequence
+
+    /// The oldest stragglers up to an inner time: all of them, or those that have files.
+    static func oldest(
+        _ view: some RowView,
+        _ conversation: ConversationID, ofFiles: Bool, sentUpTo lastMs: Milliseconds
+    ) throws -> [Straggler] {
+        var found: [Straggler] = []
+        let prefix = KeySchema.stragglers(conversation, ofFiles: ofFiles)
+        try view.scan(.conversations, prefix: prefix) { rest, _ in
+            guard let sentMs = OrderedKey.integer(UInt64.self, in: rest, at: 0), sentMs <= lastMs,
+                let seq = OrderedKey.integer(UInt64.self, in: rest, at: 8)
+            else { return false }
+            found.append(Straggler(sentMs: sentMs, seq: seq))
+            return found.count < Straggler.countMax
+        }
+        return found
+    }
 }
 
 /// The index of stragglers, and their expiry.
@@ -20,7 +37,7 @@ struct StragglerRules: Rules {
     /// Indexes the next entries up to the last imported one. Retention asks for this, and not the
     /// import: so it also covers imports of earlier levels, and costs nothing where all is kept.
     func indexImports(in conversation: ConversationID, _ retention: RetentionRow) throws {
-        guard var imports = try rows.imports(conversation) else { return }
+        guard var imports = try ImportsRow.read(rows, conversation) else { return }
         imports.indexedSeq = max(imports.indexedSeq, retention.textSeq)
         if let seqs = RetentionRow.stretch(after: imports.indexedSeq, upTo: imports.lastSeq) {
             let times = try SendingTimes(of: seqs, in: conversation, rows, now: (stampMs, innerMs))
@@ -50,7 +67,7 @@ struct StragglerRules: Rules {
         let nowMs = stampMs
         stampMs = min(head.lastAtMs, nowMs)
         defer { stampMs = nowMs }
-        for due in try rows.stragglers(conversation, ofFiles: ofFiles, sentUpTo: ms) {
+        for due in try Straggler.oldest(rows, conversation, ofFiles: ofFiles, sentUpTo: ms) {
             for index in ofFiles ? [true] : [false, true] {
                 rows.delete(.conversations, KeySchema.straggler(conversation, ofFiles: index, due))
             }
@@ -65,23 +82,5 @@ struct StragglerRules: Rules {
                 applier.noteChange(conversation, &head)
             }
         }
-    }
-}
-
-extension RowView {
-    /// The oldest stragglers up to an inner time: all of them, or those that have files.
-    func stragglers(
-        _ conversation: ConversationID, ofFiles: Bool, sentUpTo lastMs: Milliseconds
-    ) throws -> [Straggler] {
-        var found: [Straggler] = []
-        let prefix = KeySchema.stragglers(conversation, ofFiles: ofFiles)
-        try scan(.conversations, prefix: prefix) { rest, _ in
-            guard let sentMs = OrderedKey.integer(UInt64.self, in: rest, at: 0), sentMs <= lastMs,
-                let seq = OrderedKey.integer(UInt64.self, in: rest, at: 8)
-            else { return false }
-            found.append(Straggler(sentMs: sentMs, seq: seq))
-            return found.count < Straggler.countMax
-        }
-        return found
     }
 }

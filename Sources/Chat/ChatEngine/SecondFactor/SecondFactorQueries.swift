@@ -17,7 +17,7 @@ package struct SecondFactorQueries<View: RowView>: FeatureQueries {
 
     /// The secret of an account; nil while its second factor is off.
     package func secret(of user: UserID) throws -> SecondFactorSecret? {
-        let row = try view.secondFactor(user)
+        let row = try SecondFactorRow.read(view, user)
         return row.isOn
             ? SecondFactorSecret(
                 bytes: row.secret, number: row.secretNumber, spareHashes: row.spareHashes,
@@ -26,7 +26,7 @@ package struct SecondFactorQueries<View: RowView>: FeatureQueries {
 
     /// What the rows tell a user about their second factor.
     package func state(of user: UserID) throws -> SecondFactorView {
-        let row = try view.secondFactor(user)
+        let row = try SecondFactorRow.read(view, user)
         var shown = SecondFactorView()
         (shown.isOn, shown.spareCodesLeft) = (row.isOn, row.spareHashes.count)
         shown.isRequired = try isRequired(of: user)
@@ -40,7 +40,7 @@ package struct SecondFactorQueries<View: RowView>: FeatureQueries {
 
     /// Whether an account may do nothing but set up a second factor.
     package func isMissing(for user: UserID) throws -> Bool {
-        try isRequired(of: user) && !view.secondFactor(user).isOn
+        try isRequired(of: user) && !SecondFactorRow.read(view, user).isOn
     }
 
     private func isRequired(of user: UserID) throws -> Bool {

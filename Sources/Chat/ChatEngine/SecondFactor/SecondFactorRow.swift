@@ -77,10 +77,8 @@ struct SecondFactorRow: StoredRow, PortableRecord {
             "failuresToTurnOff", &wrongToTurnOff.count, as: .trailing, shown: \.unlessZero)
         if wrongToTurnOff.count > 0 { try coder.field(&wrongToTurnOff.lastMs) }
     }
-}
 
-extension RowView {
-    func secondFactor(_ user: UserID) throws -> SecondFactorRow {
-        try row(.accounts, KeySchema.secondFactor(user)) ?? SecondFactorRow()
+    static func read(_ view: some RowView, _ user: UserID) throws -> SecondFactorRow {
+        try view.row(.accounts, KeySchema.secondFactor(user)) ?? SecondFactorRow()
     }
 }

@@ -6,7 +6,7 @@ struct SecondFactorRules: Rules {
     let applier: Applier
 
     func turnOn(_ row: SecondFactorRow, for user: UserID, at device: DeviceID) throws {
-        let before = try rows.secondFactor(user)
+        let before = try SecondFactorRow.read(rows, user)
         // The spare codes were made for the request, so equal ones are the same request.
         if before.isOn, before.spareHashes == row.spareHashes { return }
         guard !before.isOn else { throw ServiceError(.conflict, "the second factor is on already") }
@@ -21,7 +21,7 @@ struct SecondFactorRules: Rules {
         throws -> CommandResult
     {
         if try rows.get(.accounts, KeySchema.device(user, device)) != nil { return .done }
-        var row = try rows.secondFactor(user)
+        var row = try SecondFactorRow.read(rows, user)
         let isRight = try use(proof, &row)
         if isRight { try UserRules(applier).addDevice(user, device, name: name) }
         rows.put(.accounts, KeySchema.secondFactor(user), row)
@@ -29,7 +29,7 @@ struct SecondFactorRules: Rules {
     }
 
     func turnOff(_ user: UserID, _ proof: SecondFactorChange.Proof) throws -> CommandResult {
-        var row = try rows.secondFactor(user)
+        var row = try SecondFactorRow.read(rows, user)
         guard row.isOn else { return .done }
         try requireNoPause(after: row.wrongToTurnOff, orHave: "an operator reset the password")
         let isRight = try use(proof, &row)
@@ -43,7 +43,7 @@ struct SecondFactorRules: Rules {
     }
 
     func remove(of user: UserID) throws {
-        var row = try rows.secondFactor(user)
+        var row = try SecondFactorRow.read(rows, user)
         guard row.isOn else { return }
         row.turnOff()
         try AccountRules(applier).signOut(user)
@@ -53,7 +53,7 @@ struct SecondFactorRules: Rules {
     /// Ends the pause that somebody has caused who knew the old password.
     func forgiveWrongCodes(of user: UserID, isReset: Bool) throws {
         if old.lacksSecondFactors { return }
-        let before = try rows.secondFactor(user)
+        let before = try SecondFactorRow.read(rows, user)
         var row = before
         row.wrong = WrongCodes()
         if isReset { row.wrongToTurnOff = WrongCodes() }

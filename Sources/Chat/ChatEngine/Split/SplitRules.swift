@@ -81,7 +81,7 @@ struct SplitRules: Rules {
         if let cursor = try rows.get(.meta, ShardTable.pushCursor.key(in: shard)) {
             rows.put(.meta, ShardTable.pushCursor.key(in: child), cursor)
         }
-        if try rows.mentionCursor(of: shard) == .end {
+        if try MentionRow.mentionCursor(rows, of: shard) == .end {
             rows.put(.meta, ShardTable.mentionCursor.key(in: child), MentionCursor.end)
         }
     }

@@ -20,11 +20,9 @@ struct SplitsRow: StoredRow, PortableRecord {
         // The cursor is the key of a row, which may contain a name or an invitation's code.
         try coder.field("cursor", &cursor, shown: \.?.asSecret)
     }
-}
 
-extension RowView {
-    func splits(of shard: UInt16) throws -> SplitsRow {
-        try row(.meta, ShardTable.splits.key(in: shard)) ?? SplitsRow()
+    static func read(_ view: some RowView, of shard: UInt16) throws -> SplitsRow {
+        try view.row(.meta, ShardTable.splits.key(in: shard)) ?? SplitsRow()
     }
 }
 
@@ -34,7 +32,7 @@ extension ShardMap {
         var (map, shard): (ShardMap, UInt32) = (with([]), 1)
         // A child's number is above its parent's.
         while shard < map.nextShard {
-            let own = try view.splits(of: UInt16(shard)).splits
+            let own = try SplitsRow.read(view, of: UInt16(shard)).splits
             if !own.isEmpty { map = map.with(own, of: shard) }
             shard += 1
         }
@@ -44,7 +42,7 @@ extension ShardMap {
     /// The map of rows that have so many data shards now, whatever they were founded with.
     package init(of view: some RowView, presentShards count: UInt32) throws {
         let children = try (1...Self.dataShardsMax).flatMap {
-            try view.splits(of: UInt16($0)).splits
+            try SplitsRow.read(view, of: UInt16($0)).splits
         }
         let born = UInt32(children.count(where: \.isFinished))
         self = ShardMap(dataShards: count > born ? count - born : 1).with(children)
@@ -86,14 +84,15 @@ extension ClusterQueries {
     package func nextSplitStep() throws -> (step: Split.Step, split: Split)? {
         if let split = shards.splits.first(where: { !$0.isFinished }) {
             return (
-                try view.splits(of: UInt16(split.parent)).cursor == nil ? .finish : .moveRows, split
+                try SplitsRow.read(view, of: UInt16(split.parent)).cursor == nil
+                    ? .finish : .moveRows, split
             )
         }
-        guard let reserved = try view.splits(of: UInt16(ShardMap.meta)).unfinished,
+        guard let reserved = try SplitsRow.read(view, of: UInt16(ShardMap.meta)).unfinished,
             reserved.child >= shards.nextShard
         else { return nil }
         // Only the rows of a remote parent tell that it has begun, and bring `shards` up to date.
-        _ = try view.splits(of: UInt16(reserved.parent))
+        _ = try SplitsRow.read(view, of: UInt16(reserved.parent))
         return (.begin, reserved)
     }
 }

@@ -19,7 +19,8 @@ struct ReplySkipper<View: RowView> {
     init(_ sight: Sight, _ view: View, keepsStandIns: Bool) throws {
         (self.view, conversation, readable) = (view, sight.conversation, sight.stretches)
         runs = try ReplyRuns(view, conversation)
-        expiredSeq = keepsStandIns && runs != nil ? try view.retention(conversation).textSeq : nil
+        expiredSeq =
+            keepsStandIns && runs != nil ? try RetentionRow.read(view, conversation).textSeq : nil
     }
 
     /// Up to `count` entries from one end of a range.
@@ -75,7 +76,7 @@ struct ReplySkipper<View: RowView> {
     /// The replies in a part of a run that stand for their threads, ascending.
     private func standIns(in seqs: Range<EntrySequence>) throws -> [EntrySequence] {
         var roots: Set<EntrySequence> = []
-        try view.scanEntries(conversation, ClosedRange(seqs)) { entry in
+        try StoredEntry.scan(view, conversation, ClosedRange(seqs)) { entry in
             if let root = entry.body.thread?.root,
                 root <= expiredSeq ?? 0 || !readable.contains(root)
             {

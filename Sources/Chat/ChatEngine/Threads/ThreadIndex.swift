@@ -116,7 +116,8 @@ struct ThreadIndex {
         _ root: EntrySequence, _ users: [UserID], after seq: EntrySequence, _ head: HeadRow
     ) throws {
         for user in users {
-            var mark = try rows.mark(of: user, inThread: root, conversation, head.kind)
+            var mark = try ThreadMarkRow.read(
+                rows, of: user, inThread: root, conversation, head.kind)
             guard mark.followsAfter == nil, let member = try rows.member(conversation, user),
                 member.program == nil
             else { continue }
@@ -154,13 +155,14 @@ extension MessageContent {
     }
 }
 
-extension RowView {
+extension ThreadMarkRow {
     /// A member's mark in a thread. In a direct conversation, both follow until they say otherwise.
-    func mark(
+    static func read(
+        _ view: some RowView,
         of user: UserID, inThread root: EntrySequence, _ conversation: ConversationID,
         _ kind: ConversationKind
     ) throws -> ThreadMarkRow {
-        try row(.conversations, KeySchema.threadMark(conversation, root, user))
+        try view.row(.conversations, KeySchema.threadMark(conversation, root, user))
             ?? ThreadMarkRow(followsAfter: kind == .direct ? 0 : nil)
     }
 }

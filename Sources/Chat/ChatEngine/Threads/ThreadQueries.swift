@@ -44,7 +44,9 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
         let roots = Set(
             try (unread?.followedReplies().map(\.root) ?? [])
                 + (unread?.mentions().compactMap(\.row.hiddenIn) ?? []))
-        try chat.prefetch(in: conversation, roots.sorted()) { try view.thread($0, in: conversation) }
+        try chat.prefetch(in: conversation, roots.sorted()) {
+            try view.thread($0, in: conversation)
+        }
         let newest = try roots.sorted().map {
             (root: $0, seq: try view.thread($0, in: conversation)?.lastSeq ?? 0)
         }
@@ -54,7 +56,8 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
             try rootSpans(threads.map(\.root), reader) + threads.map { $0.lastSeq...$0.lastSeq }
         var page = PageView(
             conversation: conversation,
-            entries: try chat.entries(in: spans.sorted { $0.lowerBound < $1.lowerBound }, for: reader),
+            entries: try chat.entries(
+                in: spans.sorted { $0.lowerBound < $1.lowerBound }, for: reader),
             hasMore: roots.count > newest.count, hasMoreBefore: roots.count > newest.count,
             hasMoreAfter: false, floor: reader.sight.floor)
         (page.threads, page.counts) = (threads, try counts(of: reader))
@@ -133,7 +136,7 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
     private func rootSpans(_ roots: [EntrySequence], _ reader: Reader<View>) throws -> [ClosedRange<
         EntrySequence
     >] {
-        let expiredSeq = try view.retention(reader.sight.conversation).textSeq
+        let expiredSeq = try RetentionRow.read(view, reader.sight.conversation).textSeq
         return roots.filter { $0 > expiredSeq && reader.sight.stretches.contains($0) }.map {
             $0...$0
         }

@@ -34,7 +34,7 @@ struct UserRules: Rules {
         _ user: UserID, _ device: DeviceID, name: String
     ) throws {
         // The factor may have been turned on while the node was checking the password.
-        if !old.lacksSecondFactors, try rows.secondFactor(user).isOn {
+        if !old.lacksSecondFactors, try SecondFactorRow.read(rows, user).isOn {
             throw ServiceError.codeIsMissing
         }
         try addDevice(user, device, name: name)
@@ -47,7 +47,7 @@ struct UserRules: Rules {
         try applier.checkName(name, "device")
         var others: [(id: DeviceID, row: DeviceRow)] = []
         var existing: DeviceRow?
-        for (id, row) in try rows.devices(user) {
+        for (id, row) in try DeviceRow.all(rows, user) {
             if id == device { existing = row } else { others.append((id, row)) }
         }
         if existing == nil, others.count >= Self.devicesMax {
@@ -176,18 +176,19 @@ struct UserRules: Rules {
     }
 }
 
-extension RowView {
+extension DeviceRow {
     /// A user's devices, ascending by id.
-    func devices(_ user: UserID) throws -> [(id: DeviceID, row: DeviceRow)] {
+    static func all(_ view: some RowView, _ user: UserID) throws -> [(id: DeviceID, row: DeviceRow)]
+    {
         var devices: [(id: DeviceID, row: DeviceRow)] = []
         let prefix = KeySchema.devices(user)
-        try scan(.accounts, prefix: prefix) { rest, value in
+        try view.scan(.accounts, prefix: prefix) { rest, value in
             let key = prefix + [UInt8](rest)
             guard let id = DeviceID(bytes: rest) else {
                 throw EngineError.corruptRow(
                     keyspace: Keyspace.accounts.rawValue, key: key, found: "a key's length")
             }
-            let row: DeviceRow = try self.row(.accounts, key, value: value)
+            let row: DeviceRow = try view.row(.accounts, key, value: value)
             devices.append((id, row))
             return true
         }

@@ -161,7 +161,9 @@ package final class Shards: Sendable {
                 if case .failure(let error) = $0 { next(error) } else { next(nil) }
             }
             readAdmitted(.any, for: .node, done) { queries in
-                try queries.prefetch(queries.shards.dataShards) { try queries.feeds.turn(of: UInt16($0)) }
+                try queries.prefetch(queries.shards.dataShards) {
+                    try queries.feeds.turn(of: UInt16($0))
+                }
             }
         }
     }

@@ -84,7 +84,9 @@ final class NodeImage {
 
     /// The nodes of the cluster, ascending.
     func members() throws -> [NodeNumber] {
-        if let map = try seed.rows.queries.cluster.clusterMap() { return map.nodes.map(\.number).sorted() }
+        if let map = try seed.rows.queries.cluster.clusterMap() {
+            return map.nodes.map(\.number).sorted()
+        }
         return replay.members.union(formation.founders.map(\.number)).sorted()
     }
 

@@ -184,8 +184,8 @@ package struct Restoration {
             faults.append("the server could not read \(gap) when it made the backup")
             gaps.add(gap.keyspace, from: gap.lower, to: gap.upper)
         }
-        for shard in seed.shards.all where try seed.rows.queries.cluster.level(of: UInt16(shard)) > .newest
-        {
+        for shard in seed.shards.all
+        where try seed.rows.queries.cluster.level(of: UInt16(shard)) > .newest {
             throw StartFailure("a later release of Magpie has made this backup: use that one")
         }
         try seed.settleShards()

@@ -107,7 +107,8 @@ package final class AccountChanges: Sendable {
         let nowMs = shards.wallMs
         shards.read(.any, for: .node, orRefuse: { (_: Result<Void, _>) in done(nil) }) {
             queries -> ([(UserID, Account, Bool)], [UInt8]?) in
-            let found = try queries.chores.usersWithChores(in: UInt16(shard), nowMs: nowMs, after: last)
+            let found = try queries.chores.usersWithChores(
+                in: UInt16(shard), nowMs: nowMs, after: last)
             let due = try found.users.map {
                 ($0, try queries.account($0), try queries.chores.isOver($0, nowMs: nowMs))
             }

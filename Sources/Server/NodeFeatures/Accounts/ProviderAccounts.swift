@@ -39,7 +39,9 @@ package final class ProviderAccounts: Sendable {
         let device = DeviceID(hash: random.bytes(16))
         shards.read(.all, for: .node, orRefuse: answer) {
             [self] queries -> (UserID, [PeopleCommand]) in
-            if let user = try queries.admission.user(of: subject), try !queries.account(user).isDeleted {
+            if let user = try queries.admission.user(of: subject),
+                try !queries.account(user).isDeleted
+            {
                 return (user, [])
             }
             let name = try freeName(like: request.username, for: subject, queries)
@@ -123,7 +125,9 @@ package final class ProviderAccounts: Sendable {
     ) {
         let all = shards.map.owners(of: .accounts).sorted()
         shards.read(.any, for: .node, answer) { queries in
-            try all.flatMap { try queries.chores.latestGrants(in: UInt16($0), before: ms, limit: 8) }
+            try all.flatMap {
+                try queries.chores.latestGrants(in: UInt16($0), before: ms, limit: 8)
+            }
         }
     }
 

@@ -228,7 +228,9 @@ package final class SignIns: Authenticator, Feature {
         let asker = identity.isProgram ? Asker.unproven : .device(identity.device)
         shards.read(freshness, for: asker, answer) { [self] queries in
             let isNews = try queries.isUseNews(identity.user, identity.device, nowMs: nowMs)
-            if identity.isProgram, try isNews == nil || queries.programs.botSettings(identity.user) == nil {
+            if identity.isProgram,
+                try isNews == nil || queries.programs.botSettings(identity.user) == nil
+            {
                 throw ServiceError(.unauthenticated, "this is no bot's token, or it was replaced")
             }
             guard let isNews else {

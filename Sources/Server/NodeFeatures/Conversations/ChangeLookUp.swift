@@ -86,7 +86,8 @@ package final class ChangeLookUp: Sendable {
             return Found(heirs: try queries.deletion.heirs(of: user, in: group))
         case .setGroupProfile(_, let change):
             guard let picture = change.picture else { break }
-            guard try queries.blobs.blob(picture)?.uploader == user, try queries.blobs.mayAttach(user, picture)
+            guard try queries.blobs.blob(picture)?.uploader == user,
+                try queries.blobs.mayAttach(user, picture)
             else { throw ServiceError(.notFound, field: "avatar", "you have no upload \(picture)") }
             return Found(showsBlobs: true)
         case .setRetention: return Found(policy: try queries.retention.retentionPolicy())
@@ -115,7 +116,8 @@ package final class ChangeLookUp: Sendable {
                 if message.conversation == nil, try !queries.isMember(user, of: conversation) {
                     throw ServiceError(.staleKeyEpoch, "this conversation has no key epoch")
                 }
-                found.readers = try queries.encryption.readers(of: encrypted, by: user, in: conversation)
+                found.readers = try queries.encryption.readers(
+                    of: encrypted, by: user, in: conversation)
             }
             found.media = try attachments.lookUp(
                 content.media, areEncrypted: content.isEncrypted, for: user, queries)
@@ -141,7 +143,8 @@ package final class ChangeLookUp: Sendable {
         _ user: UserID, adding member: UserID, mayBeGuest: Bool = false, _ queries: Queries
     ) throws {
         do {
-            try queries.relations.requireWelcome(user, at: member, mayBeGuest: mayBeGuest, names, \.adders)
+            try queries.relations.requireWelcome(
+                user, at: member, mayBeGuest: mayBeGuest, names, \.adders)
         } catch let error as ServiceError where error == .unwelcome {
             let name = try queries.user(member)?.username ?? "\(member)"
             throw ServiceError(error.code, "\(name) does not let you add them to groups")

@@ -148,7 +148,8 @@ package final class Conversations: Feature {
                     try queries.page(
                         of: id, asker: asker, anchor: anchor, limit: limit, hasReplies: false)
                 case .thread(let seq, let anchor):
-                    try queries.threads.thread(seq, in: id, asker: asker, anchor: anchor, limit: limit)
+                    try queries.threads.thread(
+                        seq, in: id, asker: asker, anchor: anchor, limit: limit)
                 case .unreadThreads: try queries.threads.unreadThreads(in: id, asker: asker)
                 case .mentions(let anchor, let areUnread):
                     try queries.mentions.mentions(

@@ -33,7 +33,9 @@ package final class Identities: Feature {
             try queries.prefetch(call.input) { try queries.user($0, asker: call.user) }
             return try call.input.compactMap { user in
                 guard try queries.user(user, asker: call.user) != nil else { return nil }
-                return try queries.encryption.identity(of: user).map { UserIdentity(user: user, identity: $0) }
+                return try queries.encryption.identity(of: user).map {
+                    UserIdentity(user: user, identity: $0)
+                }
             }
         }
     }

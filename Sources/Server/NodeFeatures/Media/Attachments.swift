@@ -52,7 +52,8 @@ package final class Attachments: Sendable {
             throw ServiceError.invalid("media", "at most \(limits.mediaPerMessage)")
         }
         func record(_ blob: BlobID) throws -> BlobRecord {
-            guard let record = try queries.blobs.blob(blob), try queries.blobs.mayAttach(user, blob) else {
+            guard let record = try queries.blobs.blob(blob), try queries.blobs.mayAttach(user, blob)
+            else {
                 throw ServiceError(.notFound, "no blob \(blob)")
             }
             return record

@@ -73,7 +73,8 @@ package final class Downloads: DownloadPort {
         in queries: ChatQueries<some RowView>
     ) throws -> (BlobRecord, name: String?) {
         let none = ServiceError(.notFound, "no such blob")
-        guard let record = try queries.blobs.blob(blob), asker == nil || record.uploader == asker else {
+        guard let record = try queries.blobs.blob(blob), asker == nil || record.uploader == asker
+        else {
             throw none
         }
         let name = try place.map { try queries.blobs.name(of: record, at: $0) }

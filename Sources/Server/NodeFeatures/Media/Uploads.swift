@@ -127,7 +127,8 @@ package final class Uploads: UploadsPort {
             try uploads.filter { upload in
                 // An end too far ahead was set by a wrong clock.
                 try !(nowMs...nowMs + 2 * lifeMs).contains(upload.terms.expiresAtMs)
-                    || queries.blobs.blob(upload.blob) != nil || queries.blobs.fate(upload.blob) != nil
+                    || queries.blobs.blob(upload.blob) != nil
+                    || queries.blobs.fate(upload.blob) != nil
             }
         } then: { over in
             for upload in over { upload.cancel { _ in } }

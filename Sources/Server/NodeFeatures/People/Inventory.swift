@@ -18,10 +18,13 @@ package struct Inventory: Feature {
         }
         routes.read(InventoryCalls.listAccountConversations) { call, queries in
             let (name, listing) = call.input
-            return try queries.inventory.conversationList(of: queries.user(named: name, names).id, listing)
+            return try queries.inventory.conversationList(
+                of: queries.user(named: name, names).id, listing)
         }
         routes.read(InventoryCalls.showConversation) { try $1.inventory.summary(of: $0.input) }
-        routes.read(InventoryCalls.showMembers) { try $1.inventory.memberList(of: $0.input.0, $0.input.1) }
+        routes.read(InventoryCalls.showMembers) {
+            try $1.inventory.memberList(of: $0.input.0, $0.input.1)
+        }
         routes.read(InventoryCalls.previewDeletion) { call, queries in
             let (name, erases, cursor) = call.input
             return try queries.deletion.deletionPreview(

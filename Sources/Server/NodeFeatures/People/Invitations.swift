@@ -30,7 +30,8 @@ package struct Invitations: Feature {
         routes.read(Calls.listInvites) { call, queries in
             let ((group, listing), nowMs) = (call.input, shards.wallMs)
             if let group {
-                return try queries.admission.invitations(to: group, for: call.user, listing, nowMs: nowMs)
+                return try queries.admission.invitations(
+                    to: group, for: call.user, listing, nowMs: nowMs)
             }
             if call.identity.isProgram { throw ServiceError.onlyPeople }
             return try queries.admission.invitations(by: call.user, listing, nowMs: nowMs)
@@ -105,7 +106,7 @@ package struct Invitations: Feature {
         shards.read(.all, for: .network(call.network), answer) { queries in
             var view = try queries.admission.validInvitation(call.input, nowMs: nowMs).or(
                 .invitationOver)
-            view.group = try view.invitation.terms.conversation.map(queries.admission.preview)
+            view.group = try view.invitation.terms.conversation.map(queries.preview)
             return view
         }
     }
@@ -132,7 +133,8 @@ package struct Invitations: Feature {
         -> Plan<ConversationView>
     {
         let (id, user) = (call.input, call.user)
-        guard let inviter = try queries.admission.inviter(of: user, by: id, nowMs: shards.wallMs) else {
+        guard let inviter = try queries.admission.inviter(of: user, by: id, nowMs: shards.wallMs)
+        else {
             return try accept(toGroup: id, by: user, queries)
         }
         let pair = try queries.relations.pair(user, inviter, names)

@@ -23,7 +23,9 @@ package struct Moderation: Feature {
     package func addRoutes(to routes: inout FeatureRoutes) {
         routes.plan(ModerationCalls.createReport, limit: quotas.reportRefusal, file)
         routes.read(ModerationCalls.listReports) { try $1.reports.reports($0.input) }
-        routes.read(ModerationCalls.showReport) { try $1.reports.reportView($0.input).or(Self.noReport) }
+        routes.read(ModerationCalls.showReport) {
+            try $1.reports.reportView($0.input).or(Self.noReport)
+        }
         routes.plan(ModerationCalls.closeReport) { call, _ in
             .change([.server(.closeReport(call.input))])
         }

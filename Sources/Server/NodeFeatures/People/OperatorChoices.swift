@@ -18,7 +18,9 @@ package struct OperatorChoices: Feature {
     private func make(_ changes: [ServerChange], by asker: UserID?, _ queries: Queries) throws
         -> Plan<SettingsCalls.Choices>
     {
-        try queries.prefetch(queries.admission.defaultGroups()) { try queries.group($0, asker: nil) }
+        try queries.prefetch(queries.admission.defaultGroups()) {
+            try queries.group($0, asker: nil)
+        }
         var closed: [ConversationID] = []
         for case .setDefaultGroup(let group, true) in changes {
             guard try queries.group(group, asker: nil) != nil else {

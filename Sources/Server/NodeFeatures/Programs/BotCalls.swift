@@ -43,7 +43,9 @@ package final class BotCalls: BotPort {
         _ kinds: Set<BotChannel.Kind>, _ listing: Listing, for bot: Identity,
         answer: @escaping Answer<ListView<BotChannel>>
     ) {
-        shards.read(.all, by: bot, answer) { try $0.bots.channels(of: bot.user, kinds: kinds, listing) }
+        shards.read(.all, by: bot, answer) {
+            try $0.bots.channels(of: bot.user, kinds: kinds, listing)
+        }
     }
 
     func history(
@@ -51,7 +53,8 @@ package final class BotCalls: BotPort {
         answer: @escaping Answer<HistoryPage>
     ) {
         shards.read(.all, by: bot, answer) { queries in
-            guard let page = try queries.bots.history(of: conversation, request, bot: bot.user) else {
+            guard let page = try queries.bots.history(of: conversation, request, bot: bot.user)
+            else {
                 throw Self.noChannel
             }
             return page
@@ -77,7 +80,8 @@ package final class BotCalls: BotPort {
     ) {
         shards.read(.all, by: program, answer) { queries in
             guard
-                let found = try queries.bots.stamps(of: stamp.seq, in: conversation, for: program.user),
+                let found = try queries.bots.stamps(
+                    of: stamp.seq, in: conversation, for: program.user),
                 try queries.bots.isNamed(found.message, by: stamp, in: conversation)
             else { return nil }
             return ReplyPlace(root: found.root)

@@ -68,7 +68,9 @@ extension BotEvents: BotEventPort {
     package func issueTicket(for bot: Identity, baseURL: String, answer: @escaping Answer<String>) {
         if let refusal = quotas.socketRefusal(bot.user) { return shards.refuse(answer, refusal) }
         shards.read(.slots([bot.user.slot]), by: bot, answer) { [permits] queries in
-            guard let settings = try queries.programs.botSettings(bot.user) else { throw ServiceError.noBot }
+            guard let settings = try queries.programs.botSettings(bot.user) else {
+                throw ServiceError.noBot
+            }
             guard settings.eventsURL == nil else {
                 throw ServiceError(
                     .permissionDenied, "this bot has an eventsUrl: remove it to use Socket Mode")

@@ -194,7 +194,9 @@ final class BotWorker: @unchecked Sendable {
 
     private func enqueue(_ seat: BotSeat, _ queries: Queries) throws {
         if served[seat.bot]?.socket == nil {
-            guard leads(seat), try queries.programs.botSettings(seat.bot)?.eventsURL != nil else { return }
+            guard leads(seat), try queries.programs.botSettings(seat.bot)?.eventsURL != nil else {
+                return
+            }
             served[seat.bot] = served[seat.bot] ?? Served()
         }
         served[seat.bot]?.queue.note(seat.conversation)

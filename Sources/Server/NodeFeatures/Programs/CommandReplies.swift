@@ -100,7 +100,9 @@ package final class CommandReplies: Sendable {
             for number in (Self.acknowledgement...Self.later.upperBound).reversed() {
                 let author = Author(user: bot.user, cid: Self.cid(number, of: command))
                 for place in [command.conversation, direct] {
-                    guard let seq = try queries.bots.message(sentAs: author, in: place) else { continue }
+                    guard let seq = try queries.bots.message(sentAs: author, in: place) else {
+                        continue
+                    }
                     return Standing(
                         number: number, conversation: place, seq: seq, isPublic: place != direct)
                 }
@@ -152,7 +154,9 @@ package final class CommandReplies: Sendable {
         orRefuse answer: @escaping Answer<Void>, then next: @escaping @Sendable ([UInt8]) -> Void
     ) {
         let find: @Sendable (Queries) throws -> [UInt8] = { [names] queries in
-            let places = [command.conversation, try queries.relations.pair(bot.user, command.user, names)]
+            let places = [
+                command.conversation, try queries.relations.pair(bot.user, command.user, names),
+            ]
             return try numbers.filter { number in
                 let author = Author(user: bot.user, cid: Self.cid(number, of: command))
                 return try !places.contains { try queries.bots.hasUsed(author, in: $0) }

@@ -39,7 +39,8 @@ package final class ProgramAccounts: Feature {
         }
         routes.plan(Calls.listWebhooks, onlyPeople: true) { call, queries in
             try queries.programs.checkWebhookAccess(call.input, by: call.user)
-            return .answer(ListView(items: try queries.programs.webhooks(in: call.input), cursor: nil))
+            return .answer(
+                ListView(items: try queries.programs.webhooks(in: call.input), cursor: nil))
         }
         routes.plan(Calls.revokeWebhook, onlyPeople: true) { [self] call, _ in
             let (group, webhook) = call.input

@@ -138,7 +138,9 @@ final class PushWorker: @unchecked Sendable {
     }
 
     private func takeOver(_ shard: GroupID) {
-        guard case .success(let stored) = shards.attempt({ try $0.push.pushCursor(of: UInt16(shard)) })
+        guard
+            case .success(let stored) = shards.attempt({ try $0.push.pushCursor(of: UInt16(shard)) }
+            )
         else { return }
         if stored == nil { backlog.drop(shard, before: startedMs) }
         leads[shard] = Lead(

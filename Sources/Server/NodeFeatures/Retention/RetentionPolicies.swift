@@ -12,7 +12,9 @@ package struct RetentionPolicies: Feature {
 
     /// Handles ``RetentionCalls``.
     package func addRoutes(to routes: inout FeatureRoutes) {
-        routes.read(RetentionCalls.getRetention) { try $1.retention.serverRetention(wallMs: shards.wallMs) }
+        routes.read(RetentionCalls.getRetention) {
+            try $1.retention.serverRetention(wallMs: shards.wallMs)
+        }
         routes.table.on(RetentionCalls.forecastRetention) { call, answer in
             let (policy, conversation, cursor) = call.input
             shards.onUpkeepLane(.all, answer) {

@@ -64,7 +64,9 @@ package struct SecondFactors: Feature {
 
     private func turnOff(_ call: Call<Proof>, _ queries: Queries) throws -> Plan<Void> {
         try requirePassword(of: call.user, queries)
-        guard let secret = try queries.secondFactor.secret(of: call.user) else { return .answer(()) }
+        guard let secret = try queries.secondFactor.secret(of: call.user) else {
+            return .answer(())
+        }
         let proof = TypedCode(call.input.code).proof(under: secret, nowMs: shards.wallMs)
         let command = Command.people(.secondFactor(call.user, .turnOff(proof)))
         return propose([command], ifPasswordOf: call, answering: ())

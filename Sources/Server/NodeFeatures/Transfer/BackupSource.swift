@@ -156,7 +156,8 @@ package final class BackupSource: Feature {
             }
             // A parent's snapshot may have come since the barrier, ahead of its child's.
             for split in queries.shards.splits where split.isFinished {
-                if try Self.unlessCorrupt({ try queries.feeds.turn(of: UInt16(split.child)) }) == 0 {
+                if try Self.unlessCorrupt({ try queries.feeds.turn(of: UInt16(split.child)) }) == 0
+                {
                     throw ServiceError(
                         .unavailable,
                         "this node still fetches shard \(split.child): try again in a moment")

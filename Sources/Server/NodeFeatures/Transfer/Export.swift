@@ -137,7 +137,8 @@ final class Export: ExportStream, @unchecked Sendable {
             return write(try page.messages.map(queries.exports.exportLine).joined())
                 + (page.last == nil ? zip.end() : [])
         case .reactions(let id, let cursor, let wasBegun):
-            let page = try queries.exports.exportReactions(in: id, for: reader, upTo: lastSeq, from: cursor)
+            let page = try queries.exports.exportReactions(
+                in: id, for: reader, upTo: lastSeq, from: cursor)
             let isBegun = wasBegun || !page.lines.isEmpty
             stage =
                 page.next.map { .reactions(id, from: $0, isBegun: isBegun) } ?? .files(id, after: 0)
@@ -180,7 +181,8 @@ final class Export: ExportStream, @unchecked Sendable {
         if conversations.isEmpty, let last = listed {
             let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
             let limit = queries.view.remote == nil ? 256 : Queries.remoteStepsMax
-            conversations = try queries.list.conversations(in: slots, after: last, limit: limit)[...]
+            conversations = try queries.list.conversations(in: slots, after: last, limit: limit)[
+                ...]
             listed = conversations.last.map { .some($0) }
         }
         guard let id = conversations.first else {

@@ -25,7 +25,8 @@ package final class Exports: ExportPort {
                 guard let reader else { return Export(shards, media, "all", nil, nil, by: asker) }
                 guard let user = try queries.user(reader) else { throw ServiceError.noUser }
                 return Export(
-                    shards, media, user.username, reader, try queries.exports.conversations(ever: reader),
+                    shards, media, user.username, reader,
+                    try queries.exports.conversations(ever: reader),
                     by: asker)
             }
             guard let head = try queries.exports.exportHead(of: conversation, for: reader) else {

@@ -82,7 +82,9 @@ package final class Imports: Feature {
     }
 
     private func account(of key: String, _ queries: Queries) throws -> UserView? {
-        try queries.admission.user(of: names.imported("person", key)).flatMap { try queries.user($0) }
+        try queries.admission.user(of: names.imported("person", key)).flatMap {
+            try queries.user($0)
+        }
     }
 
     private func conversation(
@@ -175,7 +177,8 @@ package final class Imports: Feature {
             imported.title = limits.shownName(wanted.title)
             guard wanted.kind == .group else {
                 return (
-                    try queries.relations.pair(wanted.owner, wanted.members.first ?? wanted.owner, names),
+                    try queries.relations.pair(
+                        wanted.owner, wanted.members.first ?? wanted.owner, names),
                     imported
                 )
             }

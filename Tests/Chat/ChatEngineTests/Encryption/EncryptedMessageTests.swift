@@ -73,7 +73,9 @@ import Testing
         #expect(try message(5)?.content == .encrypted(under: 1))
         #expect(try world.run(expiry(ofFiles: false)) == .done)
         #expect(try message(5)?.isErased == true && !holds(filling: 0xEE))
-        #expect(try world.ask.encryption.keyEpochs(of: group, asker: bob, after: 0)?.keyEpochs.count == 1)
+        #expect(
+            try world.ask.encryption.keyEpochs(of: group, asker: bob, after: 0)?.keyEpochs.count
+                == 1)
     }
 
     @Test mutating func anExportSaysThatAMessageIsEncryptedAndHasNoFiles() throws {

@@ -24,7 +24,8 @@ import Testing
 
     private func numbers(for user: UserID, after: UInt32 = 0) throws -> (all: [UInt32], more: Bool)
     {
-        let page = try #require(try world.ask.encryption.keyEpochs(of: group, asker: user, after: after))
+        let page = try #require(
+            try world.ask.encryption.keyEpochs(of: group, asker: user, after: after))
         return (page.keyEpochs.compactMap { KeyEpochRecord($0.record)?.number }, page.hasMore)
     }
 

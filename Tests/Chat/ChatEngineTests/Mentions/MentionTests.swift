@@ -62,7 +62,8 @@ import Testing
         let seqs = try (0..<5).map { _ in try world.write(by: bob, to: group, naming: [ann]) }
         try world.run(.mark(conversation: group, user: ann, delivered: 0, read: seqs[2]))
         func page(_ anchor: PageAnchor?) throws -> ([EntrySequence], Bool, Bool) {
-            let page = try world.ask.mentions.mentions(in: group, asker: ann, anchor: anchor, limit: 2)
+            let page = try world.ask.mentions.mentions(
+                in: group, asker: ann, anchor: anchor, limit: 2)
             guard let page else { throw Stop() }
             return (page.entries.map(\.seq), page.hasMoreBefore, page.hasMoreAfter)
         }

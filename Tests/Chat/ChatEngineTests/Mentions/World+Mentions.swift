@@ -41,7 +41,8 @@ extension World {
 
     /// Does one step of the search for earlier mentions, as a leader would; false after the last.
     mutating func searchEarlierMentions() throws -> Bool {
-        let commands = try ask.oldData.nextMentionStep(in: Slot(rawValue: 0)...Slot(rawValue: 0x3FFF))
+        let commands = try ask.oldData.nextMentionStep(
+            in: Slot(rawValue: 0)...Slot(rawValue: 0x3FFF))
         return try run(commands).allSatisfy { $0 == .done } && !commands.isEmpty
     }
 }

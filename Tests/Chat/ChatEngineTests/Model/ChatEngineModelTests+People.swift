@@ -116,7 +116,9 @@ extension ChatEngineModelTests {
             let isSeen = user == other || model.people[other]?.isVisible == true
             let lastSeen = isSeen ? model.lastSeen[other] : nil
             #expect(try ask.lastSeen(other, asker: user) == lastSeen, hint)
-            let code = try refusal { try ask.relations.requireWelcome(user, at: other, Make.names, \.adders) }
+            let code = try refusal {
+                try ask.relations.requireWelcome(user, at: other, Make.names, \.adders)
+            }
             #expect(code == model.refusal(of: arrow, \.adders), hint)
         }
     }

@@ -137,7 +137,9 @@ import Testing
                 let expected = all.map {
                     KeyEpochPage(keyEpochs: Array($0.prefix(25)), hasMore: $0.count > 25)
                 }
-                #expect(try world.ask.encryption.keyEpochs(of: id, asker: user, after: 0) == expected, comment)
+                #expect(
+                    try world.ask.encryption.keyEpochs(of: id, asker: user, after: 0) == expected,
+                    comment)
                 let newest = all?.last.flatMap { KeyEpochRecord($0.record)?.number }
                 #expect(try world.ask.conversation(id, asker: user)?.keyEpoch == newest, comment)
             }
@@ -170,7 +172,8 @@ import Testing
                 #expect(Set(list.items.map(\.state.conversation)) == ids, comment)
             }
             #expect(
-                try world.ask.relations.contacts(of: user, among: Set(Make.users(7))) == contacts, comment)
+                try world.ask.relations.contacts(of: user, among: Set(Make.users(7))) == contacts,
+                comment)
             let attachable = try CommandSource.files.map(\.blob).filter {
                 try world.ask.blobs.mayAttach(user, $0)
             }

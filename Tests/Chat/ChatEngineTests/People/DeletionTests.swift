@@ -96,7 +96,8 @@ import Testing
         // At time 0, they are due because they lie too far ahead.
         for nowMs in [0, crowd.nowMs + 60_000] {
             let first = try crowd.ask.chores.usersWithChores(in: 3, nowMs: nowMs)
-            let second = try crowd.ask.chores.usersWithChores(in: 3, nowMs: nowMs, after: first.last)
+            let second = try crowd.ask.chores.usersWithChores(
+                in: 3, nowMs: nowMs, after: first.last)
             #expect(first.users.count == 64 && second.last == nil)
             #expect((first.users + second.users).sorted() == users.sorted())
         }

@@ -88,7 +88,9 @@ import Testing
 
     @Test("A cursor does not lead into the list of somebody else", arguments: ["?", "", "AAAA"])
     func foreignCursor(cursor: String) throws {
-        let code = try refusal { try World().ask.relations.blocks(of: asker, Listing(cursor: cursor)) }
+        let code = try refusal {
+            try World().ask.relations.blocks(of: asker, Listing(cursor: cursor))
+        }
         #expect(code == .invalidArgument)
     }
 

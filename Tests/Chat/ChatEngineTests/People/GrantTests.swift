@@ -33,7 +33,9 @@ import Testing
         #expect(
             try world.change(user, .setPassword(credential: [2], keeping: nil)).code == .conflict)
         try world.change(.bind(Make.names.subject("anna"), to: user))
-        let bound = try ["anna", "other"].map { try world.ask.admission.user(of: Make.names.subject($0)) }
+        let bound = try ["anna", "other"].map {
+            try world.ask.admission.user(of: Make.names.subject($0))
+        }
         #expect(bound == [user, nil])
     }
 

@@ -19,7 +19,8 @@ import Testing
         var position: BotEvent.Position?
         while true {
             let news = try #require(
-                try world.ask.bots.news(at: seat, after: position, limit: limit, nowMs: world.nowMs))
+                try world.ask.bots.news(at: seat, after: position, limit: limit, nowMs: world.nowMs)
+            )
             #expect(news.events.count <= limit)
             found = (found.events + news.events, found.late + news.lateCommands)
             position = news.end

@@ -12,7 +12,9 @@ import Testing
         try world.change(ada, .setOperator(true))
     }
 
-    private func hasToken(_ bot: UserID) throws -> Bool? { try world.ask.programs.bot(bot)?.hasToken }
+    private func hasToken(_ bot: UserID) throws -> Bool? {
+        try world.ask.programs.bot(bot)?.hasToken
+    }
 
     @Test("The commands that trace and spare secrets need level 5, and come back from their bytes")
     mutating func level() throws {

@@ -124,12 +124,14 @@ import Testing
             try #require((due.messages + due.replies + due.replyMentions).allSatisfy { $0 > read })
         }
         _ = try world.run(
-            world.ask.retention.dueRanges(in: room, received: read, wallMs: world.nowMs).map(\.command))
+            world.ask.retention.dueRanges(in: room, received: read, wallMs: world.nowMs).map(
+                \.command))
     }
 
     private func checkThatCountsLeadSomewhere(_ user: UserID, _ hint: Comment) throws {
         let due = model.due(user)
-        let listed = try #require(try world.ask.threads.unreadThreads(in: room, asker: user)).threads
+        let listed = try #require(try world.ask.threads.unreadThreads(in: room, asker: user))
+            .threads
         let seqs = due.replies + due.replyMentions
         #expect(
             Set(listed.map(\.root))
@@ -142,7 +144,8 @@ import Testing
                 seq, in: room, asker: user, anchor: .around(seq), limit: 1)
             #expect(page?.entries.map(\.seq) == [seq], hint)
         }
-        let mentions = try world.ask.mentions.mentions(in: room, asker: user, limit: 200, areUnread: true)
+        let mentions = try world.ask.mentions.mentions(
+            in: room, asker: user, limit: 200, areUnread: true)
         #expect(mentions?.unread == (due.mentions + due.replyMentions).sorted(), hint)
         var cleared = world
         cleared.engine = ChatEngine(shard: world.engine.shard, limits: world.limits)

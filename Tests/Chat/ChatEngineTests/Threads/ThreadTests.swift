@@ -60,7 +60,8 @@ import Testing
         }
         #expect(try world.counts(of: ben, in: group) == [0, 0, 1, 0])
         #expect(try world.counts(of: cleo, in: group) == [0, 0, 0, 0])
-        #expect(try world.ask.threads.threads(of: [root], in: group, asker: cleo).map(\.unread) == [2])
+        #expect(
+            try world.ask.threads.threads(of: [root], in: group, asker: cleo).map(\.unread) == [2])
         try world.mark(.thread(root, read: answer, isFollowing: nil), by: ben, in: group)
         #expect(
             world.events.contains {
@@ -95,7 +96,8 @@ import Testing
             .conversation(.changeMembers(conversation: group, by: ann, users: [dan], role: .member))
         )
         #expect(throws: Stop.self) { try world.reply(to: root, by: dan, in: group) }
-        #expect(try refusal { try world.ask.threads.thread(root, in: group, asker: dan) } == .notFound)
+        #expect(
+            try refusal { try world.ask.threads.thread(root, in: group, asker: dan) } == .notFound)
         let seen = try world.reply(to: root, by: cleo, in: group)
         let own = try world.reply(to: root, by: dan, in: group)
         let page = try #require(try world.ask.threads.thread(root, in: group, asker: dan))
@@ -119,7 +121,8 @@ import Testing
             }
             try world.mark(.thread(root, read: .max, isFollowing: nil), by: ben, in: group)
             let ask = ChatQueries(CountedRows(world.rows))
-            #expect(try ask.threads.thread(root, in: group, asker: ben, limit: 5)?.entries.count == 5)
+            #expect(
+                try ask.threads.thread(root, in: group, asker: ben, limit: 5)?.entries.count == 5)
             #expect(
                 try ask.page(of: group, asker: ben, hasReplies: false)?.entries.last?.seq == root)
             return ask.view.count
@@ -193,7 +196,8 @@ import Testing
         }
         for _ in 0..<2 { try world.run(.imported(group, .messages(messages))) }
         #expect(
-            try world.ask.threads.threads(of: [root + 1], in: group, asker: ben).map(\.replyCount) == [2])
+            try world.ask.threads.threads(of: [root + 1], in: group, asker: ben).map(\.replyCount)
+                == [2])
         #expect(try world.counts(of: ben, in: group) == [1, 0, 0, 0])
         try world.reply(to: root + 1, by: ann, in: group)
         #expect(try world.counts(of: ben, in: group) == [1, 0, 1, 0])

@@ -65,7 +65,9 @@ import Testing
     private func delete(_ blob: BlobID) {
         propose(.blob(.retireBlob(blob)))
         #expect(
-            world.run { (try? world.node(1)?.shards.attempt { try $0.blobs.blob(blob) }.get()) == nil })
+            world.run {
+                (try? world.node(1)?.shards.attempt { try $0.blobs.blob(blob) }.get()) == nil
+            })
     }
 
     @Test("A node with damaged volumes starts and heals", arguments: FileMishap.allCases)
@@ -175,7 +177,8 @@ import Testing
     func lateCopy() throws {
         let bytes = Self.content(0)
         let blob = try upload(bytes)
-        let record = try #require(try world.node(1)?.shards.attempt { try $0.blobs.blob(blob) }.get())
+        let record = try #require(
+            try world.node(1)?.shards.attempt { try $0.blobs.blob(blob) }.get())
         delete(blob)
         world.pass(seconds: 5)
         let copied = world.node(2)?.media.report.copiedBytes ?? 0

@@ -116,7 +116,8 @@ package final class SimulationRun {
             return
         }
         for store in world.members.compactMap(\.node?.store) {
-            let old = try? ChatQueries(store.tree.snapshot()).oldData.unraised(among: Array(world.map.all))
+            let old = try? ChatQueries(store.tree.snapshot()).oldData.unraised(
+                among: Array(world.map.all))
             if old != [] { _ = fail("a node is ready while a shard goes by old rules") }
         }
     }

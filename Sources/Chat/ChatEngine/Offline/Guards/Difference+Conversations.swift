@@ -92,7 +92,7 @@ extension Difference<HeadRow> {
     /// Each rule gets its entry, from which a repair can make the head anew.
     private func keep(_ rules: [GroupRule]) throws {
         try keep("groups with stricter rules") { applier in
-            let owner = try applier.rows.anyOwner(of: conversation)
+            let owner = try MemberRules.anyOwner(applier.rows, of: conversation)
             for rule in rules {
                 try ConversationRules(applier).set(rule, in: conversation, by: owner)
             }
@@ -145,7 +145,7 @@ extension Difference<GroupProfile> {
     func follow() throws {
         guard older.picture != nil, newer.picture == nil else { return }
         try keep("removed pictures", .erasure) {
-            let owner = try $0.rows.anyOwner(of: conversation)
+            let owner = try MemberRules.anyOwner($0.rows, of: conversation)
             try ConversationRules($0).setGroupProfile(
                 conversation, by: owner, GroupProfile(avatar: ""))
         }
@@ -161,7 +161,7 @@ extension Difference<RetentionRow> {
     }
 
     private func keepChoice() throws {
-        let policy = try rows.queries.view.retentionPolicy()
+        let policy = try RetentionRules.policy(rows.queries.view)
         let choice =
             enforcement.distrustsNewer
             ? policy.choice(older.choice, keepingWhatIsKeptBy: newer.choice) : newer.choice
@@ -179,7 +179,7 @@ extension Difference<RetentionRow> {
         guard newer.sparedUntilMs > older.sparedUntilMs else { return }
         try keep(nil, .protection) {
             guard let head = try $0.rows.head(conversation) else { return }
-            var row = try $0.rows.retention(conversation)
+            var row = try RetentionRow.read($0.rows, conversation)
             (row.sparedSeq, row.sparedUntilMs) = (
                 min(newer.sparedSeq, head.seq), newer.sparedUntilMs
             )
@@ -188,11 +188,13 @@ extension Difference<RetentionRow> {
     }
 }
 
-extension RowView {
+extension MemberRules {
     /// The server stands in if the group has no owner.
-    fileprivate func anyOwner(of group: ConversationID) throws -> UserID {
+    fileprivate static func anyOwner(_ view: some RowView, of group: ConversationID) throws
+        -> UserID
+    {
         var owner = UserID.server
-        try scanMembers(group) { user, row in
+        try view.scanMembers(group) { user, row in
             if row.left == nil, row.role == .owner { owner = user }
             return owner == .server
         }

@@ -63,7 +63,7 @@ extension Difference<MemberRow> {
         var wasRemoved = newer.isBarred
         if case .membership(_, .removed, _)? = departure?.body { wasRemoved = true }
         guard wasRemoved, newer.left != nil, newer.program == nil,
-            try !rows.queries.view.wasRemoved(member, from: conversation)
+            try !MemberRules.wasRemoved(rows.queries.view, member, from: conversation)
         else { return }
         try keep("members who left or were removed") { try $0.bar(member, from: conversation) }
     }

@@ -47,7 +47,8 @@ extension Difference<[UInt8]?> {
     func keepRetentionDelay() throws {
         guard var delay = try newer.map({ try RetentionDelay(decoding: $0) }) else { return }
         try keep(nil, .protection) {
-            delay.meanwhile = delay.meanwhile.keeping(whatIsKeptBy: try $0.rows.retentionPolicy())
+            delay.meanwhile = delay.meanwhile.keeping(
+                whatIsKeptBy: try RetentionRules.policy($0.rows))
             $0.rows.put(.meta, key, delay)
         }
     }

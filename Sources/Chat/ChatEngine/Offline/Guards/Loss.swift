@@ -29,7 +29,9 @@ struct Loss {
         guard isAbsent || isLikely, !old.lacksSecondFactors else { return nil }
         var isUsed = isLikely
         let view = rows.queries.view
-        try rows.scanPartitions(.accounts) { if try view.secondFactor($0).isOn { isUsed = true } }
+        try rows.scanPartitions(.accounts) {
+            if try SecondFactorRow.read(view, $0).isOn { isUsed = true }
+        }
         guard isUsed else { return nil }
         try rows.change(ShardMap.meta) { SecondFactorRules($0).require(.all) }
         return "who needs a second factor: everybody does, until 'magpie admin settings' says "
@@ -38,7 +40,7 @@ struct Loss {
 
     func delayRetention() throws -> String? {
         guard isAbsent, !old.lacksRetentionDelay,
-            try rows.queries.view.retentionPolicy() != RetentionPolicy()
+            try RetentionRules.policy(rows.queries.view) != RetentionPolicy()
         else { return nil }
         try rows.change(ShardMap.meta) {
             let untilMs = $0.innerMs &+ RetentionRow.sparingMs
@@ -50,7 +52,7 @@ struct Loss {
     /// An account that has lost its password too needs an operator anyway.
     func lockSecondFactor() throws -> String? {
         let queries = rows.queries
-        var row = try queries.view.secondFactor(user)
+        var row = try SecondFactorRow.read(queries.view, user)
         guard !row.isOn, !old.lacksSecondFactors, try queries.account(user).kind == .password,
             try isLikely || queries.credential(user) != nil
         else { return nil }
@@ -63,7 +65,7 @@ struct Loss {
     /// Without its row, a disabled account or a guest would pass for an ordinary one. Only an
     /// ordinary one has both devices and a password, and one with neither needs a provider.
     func closeAccount() throws -> String? {
-        let hasDevices = try !rows.queries.view.devices(user).isEmpty
+        let hasDevices = try !DeviceRow.all(rows.queries.view, user).isEmpty
         let hasPassword = try rows.queries.credential(user) != nil
         // The accounts of providers and imports always have this row.
         let isLost = isLikely || isAbsent && bound.contains(user)
