@@ -174,7 +174,7 @@ import Testing
         case .subscriptions: (KeySchema.subscriptions(user), subscriptions.encoded())
         case .identities: (KeySchema.identities(user), identities.encoded())
         case .botSettings: (KeySchema.botSettings(user), bot.encoded())
-        case .secondFactor: (KeySchema.secondFactor(user), secondFactor.encoded())
+        case .secondFactor: (SecondFactorRow.key(user), secondFactor.encoded())
         case .feedHead: (KeySchema.feedHead(user), number)
         case .feed: (KeySchema.feed(user, group), FeedRow(head: 7, m: 5, change: 9).encoded())
         case .feedIndex: (KeySchema.feedIndex(user, 9, group), [])

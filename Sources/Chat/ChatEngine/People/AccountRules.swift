@@ -145,7 +145,7 @@ struct AccountRules: Rules {
         rows.put(.accounts, KeySchema.profile(user), empty)
         rows.delete(.accounts, KeySchema.credential(user))
         if !old.lacksIdentities { rows.delete(.accounts, KeySchema.identities(user)) }
-        if !old.lacksSecondFactors { rows.delete(.accounts, KeySchema.secondFactor(user)) }
+        if !old.lacksSecondFactors { rows.delete(.accounts, SecondFactorRow.key(user)) }
         rows.delete(.presence, KeySchema.lastSeen(user))
         move(user, in: .guests, from: account.guestUntilMs, to: nil)
         account.status = .deleted

@@ -48,7 +48,7 @@ package enum KeySchema {
         return key
     }
 
-    private static func key<Kind>(_ id: Identifier<Kind>, _ kind: ChatRowKind) -> [UInt8] {
+    static func key<Kind>(_ id: Identifier<Kind>, _ kind: ChatRowKind) -> [UInt8] {
         var key = partition(id, capacity: 19)
         key.append(kind.field)
         return key.bytes
@@ -245,7 +245,6 @@ package enum KeySchema {
     static func subscriptions(_ user: UserID) -> [UInt8] { key(user, .subscriptions) }
     static func identities(_ user: UserID) -> [UInt8] { key(user, .identities) }
     static func botSettings(_ user: UserID) -> [UInt8] { key(user, .botSettings) }
-    static func secondFactor(_ user: UserID) -> [UInt8] { key(user, .secondFactor) }
 
     static func feedHead(_ user: UserID) -> [UInt8] { key(user, .feedHead) }
     static func list(_ user: UserID) -> [UInt8] { key(user, .feed) }

@@ -78,7 +78,9 @@ struct SecondFactorRow: StoredRow, PortableRecord {
         if wrongToTurnOff.count > 0 { try coder.field(&wrongToTurnOff.lastMs) }
     }
 
+    static func key(_ user: UserID) -> [UInt8] { KeySchema.key(user, .secondFactor) }
+
     static func read(_ view: some RowView, _ user: UserID) throws -> SecondFactorRow {
-        try view.row(.accounts, KeySchema.secondFactor(user)) ?? SecondFactorRow()
+        try view.row(.accounts, key(user)) ?? SecondFactorRow()
     }
 }

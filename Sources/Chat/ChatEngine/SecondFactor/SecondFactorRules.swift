@@ -14,7 +14,7 @@ struct SecondFactorRules: Rules {
         var row = row
         row.secretNumber = before.secretNumber &+ 1
         try AccountRules(applier).signOut(user, keeping: device)
-        rows.put(.accounts, KeySchema.secondFactor(user), row)
+        rows.put(.accounts, SecondFactorRow.key(user), row)
     }
 
     func signIn(_ user: UserID, _ proof: SecondFactorChange.Proof, _ device: DeviceID, name: String)
@@ -24,7 +24,7 @@ struct SecondFactorRules: Rules {
         var row = try SecondFactorRow.read(rows, user)
         let isRight = try use(proof, &row)
         if isRight { try UserRules(applier).addDevice(user, device, name: name) }
-        rows.put(.accounts, KeySchema.secondFactor(user), row)
+        rows.put(.accounts, SecondFactorRow.key(user), row)
         return isRight ? .done : .refused(.wrongCode)
     }
 
@@ -38,7 +38,7 @@ struct SecondFactorRules: Rules {
         } else if level.countsCodesApart {
             row.wrongToTurnOff.add(at: stampMs)
         }
-        rows.put(.accounts, KeySchema.secondFactor(user), row)
+        rows.put(.accounts, SecondFactorRow.key(user), row)
         return isRight ? .done : .refused(.wrongCode)
     }
 
@@ -47,7 +47,7 @@ struct SecondFactorRules: Rules {
         guard row.isOn else { return }
         row.turnOff()
         try AccountRules(applier).signOut(user)
-        rows.put(.accounts, KeySchema.secondFactor(user), row)
+        rows.put(.accounts, SecondFactorRow.key(user), row)
     }
 
     /// Ends the pause that somebody has caused who knew the old password.
@@ -57,7 +57,7 @@ struct SecondFactorRules: Rules {
         var row = before
         row.wrong = WrongCodes()
         if isReset { row.wrongToTurnOff = WrongCodes() }
-        if row != before { rows.put(.accounts, KeySchema.secondFactor(user), row) }
+        if row != before { rows.put(.accounts, SecondFactorRow.key(user), row) }
     }
 
     func require(_ requirement: SecondFactorRequirement) {

@@ -151,19 +151,6 @@ extension Difference<IdentitiesRow> {
     }
 }
 
-extension Difference<SecondFactorRow> {
-    /// The newer row holds as a whole.
-    func follow() throws {
-        guard newer.secretNumber >= older.secretNumber, !(newer.isLost && older.isOn) else {
-            return
-        }
-        var row = newer
-        // The release that a rollback returns to must be able to read it.
-        if try !rows.level().countsCodesApart { row.wrongToTurnOff = WrongCodes() }
-        try keep("second factors") { $0.rows.put(.accounts, key, row) }
-    }
-}
-
 extension Difference<BotSettings> {
     func follow() throws {
         try follow(

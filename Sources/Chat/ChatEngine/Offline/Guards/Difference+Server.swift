@@ -61,15 +61,6 @@ extension Difference {
     }
 }
 
-extension Difference<UInt64> {
-    func keepNeedForSecondFactor() throws {
-        guard newer > older else { return }
-        try keep("the need for a second factor") {
-            SecondFactorRules($0).require(SecondFactorRequirement(stored: newer))
-        }
-    }
-}
-
 extension Difference<Invitation> {
     fileprivate func follow() throws {
         try follow(

@@ -36,10 +36,7 @@ extension RestoreRule.Closure {
             Guard(ifLost: .rebuilt) { try $0.keepKey() }
         case .needForInvitation:
             Guard(ifLost: .denied { try $0.requireInvitation() }) { try $0.keepNeedForInvitation() }
-        case .needForSecondFactor:
-            Guard(ifLost: .denied { try $0.requireSecondFactor() }) {
-                try $0.decoded(absent: UInt64(0))?.keepNeedForSecondFactor()
-            }
+        case .needForSecondFactor: .needForSecondFactor
         case .membersMayInvite:
             Guard(absence: .closes, ifLost: .opensNothing) { try $0.keepMembersFromInviting() }
         case .defaultGroup:
@@ -61,10 +58,7 @@ extension RestoreRule.Closure {
         case .password: Guard(ifLost: .opensNothing) { try $0.keepPassword() }
         case .identities:
             Guard(ifLost: .opensNothing) { try $0.decoded(absent: IdentitiesRow())?.follow() }
-        case .secondFactor:
-            Guard(ifLost: .denied { try $0.lockSecondFactor() }) {
-                try $0.decoded(absent: SecondFactorRow())?.follow()
-            }
+        case .secondFactor: .secondFactor
         case .botSettings:
             Guard(ifLost: .opensNothing) { try $0.decoded(BotSettings.self)?.follow() }
         case .account:

@@ -15,26 +15,12 @@ struct Loss {
     /// Random bytes that nobody knows.
     let secret: [UInt8]
 
-    private var user: UserID { KeyPart.owner(of: key) }
+    var user: UserID { KeyPart.owner(of: key) }
 
     func requireInvitation() throws -> String? {
         guard isAbsent, !old.lacksInvitationRule else { return nil }
         try rows.change(ShardMap.meta) { $0.set(key, true) }
         return "whether newcomers need an invitation: they do, until 'magpie admin settings' says "
-            + "otherwise"
-    }
-
-    /// A server on which nobody has a second factor has hardly required one.
-    func requireSecondFactor() throws -> String? {
-        guard isAbsent || isLikely, !old.lacksSecondFactors else { return nil }
-        var isUsed = isLikely
-        let view = rows.queries.view
-        try rows.scanPartitions(.accounts) {
-            if try SecondFactorRow.read(view, $0).isOn { isUsed = true }
-        }
-        guard isUsed else { return nil }
-        try rows.change(ShardMap.meta) { SecondFactorRules($0).require(.all) }
-        return "who needs a second factor: everybody does, until 'magpie admin settings' says "
             + "otherwise"
     }
 
@@ -47,19 +33,6 @@ struct Loss {
             $0.rows.put(.meta, key, RetentionDelay(meanwhile: RetentionPolicy(), untilMs: untilMs))
         }
         return "perhaps the delay of the server's retention: it erases nothing for a day"
-    }
-
-    /// An account that has lost its password too needs an operator anyway.
-    func lockSecondFactor() throws -> String? {
-        let queries = rows.queries
-        var row = try SecondFactorRow.read(queries.view, user)
-        guard !row.isOn, !old.lacksSecondFactors, try queries.account(user).kind == .password,
-            try isLikely || queries.credential(user) != nil
-        else { return nil }
-        row = SecondFactorRow(secretNumber: row.secretNumber &+ 1, secret: secret)
-        try rows.change(rows.shard(of: user)) { $0.rows.put(.accounts, key, row) }
-        return "perhaps second factors. These accounts cannot sign in until "
-            + "'magpie admin user remove-second-factor'"
     }
 
     /// Without its row, a disabled account or a guest would pass for an ordinary one. Only an
