@@ -1,5 +1,6 @@
-// All that waits for the last node of an upgrade from ``ShardLevel/previous``. When the next
-// release begins, what apply asks here moves to `OldRules`, and the rest is deleted.
+// All that waits for the last node of an upgrade from ``ShardLevel/previous``, besides the commands
+// that are defined `since: 5`. When the next release begins, what apply asks here moves to
+// `OldRules`, and the rest is deleted.
 
 extension ShardLevel {
     private var isNewest: Bool { self >= .newest }
