@@ -8,11 +8,9 @@ package struct MediaReport: Equatable, PortableRecord {
     package var isCompared = false
     /// Blobs in its volumes.
     package var files: UInt64 = 0
-    /// Their bytes.
     package var bytes: UInt64 = 0
     /// Files that it lacks, or has with damage.
     package var missingFiles: UInt64 = 0
-    /// Their bytes.
     package var missingBytes: UInt64 = 0
     /// Those of them that no other node could give.
     package var lostFiles: UInt64 = 0

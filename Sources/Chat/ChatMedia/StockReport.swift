@@ -4,9 +4,7 @@ package import Bytes
 package struct StockReport: Equatable, PortableRecord {
     /// Files that a node should have and has not.
     package struct Lack: Equatable, PortableRecord {
-        /// How many.
         package var files: UInt64 = 0
-        /// Their bytes.
         package var bytes: UInt64 = 0
 
         package init(files: UInt64 = 0, bytes: UInt64 = 0) {

@@ -7,7 +7,6 @@ import SearchIndex
 
 /// One search under way: rights, the engine, and the entries of the hits, all on one lane.
 struct SearchRun {
-    /// The rows.
     typealias Queries = ChatQueries<ClusterRows>
     /// Hits that are looked at in one go when some may have to be passed over for want of a copy.
     private static let copiesMin = 64

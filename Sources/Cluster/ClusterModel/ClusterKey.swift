@@ -9,7 +9,6 @@ package struct ClusterKey: Equatable, PortableRecord {
     package struct Sessions: Equatable, PortableRecord {
         /// The number of the key with which everybody last had to sign in again.
         package var number: UInt64
-        /// That key.
         package var bytes: [UInt8]
 
         package static var blank: Self { Self(number: 0, bytes: []) }

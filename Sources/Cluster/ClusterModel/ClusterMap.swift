@@ -10,7 +10,6 @@ package import Bytes
 package struct ClusterMap: Equatable, Portable {
     /// One node.
     package struct Node: Equatable, Sendable {
-        /// Its number.
         package var number: UInt16
         /// Where other nodes reach it, HOST:PORT.
         package var peerAddress: String
@@ -18,7 +17,6 @@ package struct ClusterMap: Equatable, Portable {
         package var url: String
         /// Its replicas are leaving their groups.
         package var isLeaving: Bool
-        /// Where it stands.
         package var site: Site
         /// The SHA-256 of its public key; empty if the cluster's authority certifies the node.
         package var fingerprint: [UInt8] = []

@@ -54,7 +54,6 @@ package struct ServiceError: Error, Equatable, Sendable {
     package let reason: String?
     /// The part of the request that is at fault.
     package let field: String?
-    /// When to try again.
     package let retryAfterMs: Milliseconds?
     private let sentence: String
 

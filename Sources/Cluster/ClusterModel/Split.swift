@@ -22,7 +22,6 @@ package struct Split: Equatable, Portable {
 
     /// The shard that is divided.
     package let parent: UInt32
-    /// The new shard.
     package let child: UInt32
     /// The child's first slot; in a split by kind, the parent's.
     package let slot: Slot
@@ -51,7 +50,6 @@ package struct Split: Equatable, Portable {
         isByKind ? other.kind == .accounts : other.rawValue >= slot.rawValue
     }
 
-    /// Takes what ``write(to:)`` appended.
     package init(from reader: inout ByteReader) throws(DecodeError) {
         let start = reader.offset
         parent = UInt32(try reader.readCount(max: Int(ShardMap.dataShardsMax)))

@@ -256,11 +256,9 @@ package enum RaftLogFormat {
 
 /// One group's state as the log restates it.
 package struct GroupState: Equatable, Sendable {
-    /// The group.
     package let group: GroupID
     /// Its placement on this node.
     package let replica: ReplicaID
-    /// Term and vote.
     package var hardState: HardState
     /// Entries up to here are in the tree for good and may be missing from the log.
     package var baseIndex: LogIndex

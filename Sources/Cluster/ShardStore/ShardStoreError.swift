@@ -4,9 +4,7 @@ package import RecordLog
 
 /// Why a store cannot be opened.
 package enum ShardStoreError: DiskErrorCarrier, Sendable, CustomStringConvertible {
-    /// The tree.
     case tree(TreeError)
-    /// The log.
     case log(LogError)
     /// The manifest speaks of other shards or replicas than the node.
     case foreign(String)
@@ -34,7 +32,6 @@ package enum ShardStoreError: DiskErrorCarrier, Sendable, CustomStringConvertibl
         }
     }
 
-    /// One line for people.
     package var description: String {
         switch self {
         case .tree(let error): error.description

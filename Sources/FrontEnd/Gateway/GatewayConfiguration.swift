@@ -3,7 +3,6 @@ package import NIOCore
 
 /// What the front end is told at start, and every bound of its own in one place.
 package struct GatewayConfiguration: Sendable {
-    /// Address to listen on.
     package var host: String
     /// Port to listen on; 0 takes a free one.
     package var port: Int

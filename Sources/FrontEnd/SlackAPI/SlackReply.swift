@@ -30,7 +30,6 @@ struct SlackReply: Sendable {
         return reply
     }
 
-    /// A method's result.
     init(_ result: Fields, lacksControls: Bool) {
         var body = result.with(["ok": true])
         if lacksControls {
@@ -43,7 +42,6 @@ struct SlackReply: Sendable {
         answer.headers["x-oauth-scopes"] = Methods.scopes
     }
 
-    /// A method's error.
     init(_ error: SlackError) {
         let messages: Fields = ["messages": [error.detail]]
         let body: Fields = ["ok": false, "error": error.word, "response_metadata": messages]

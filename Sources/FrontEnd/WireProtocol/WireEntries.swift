@@ -90,7 +90,6 @@ extension WireWriter {
 
 /// The same entries: the client's side.
 extension WireViews {
-    /// An entry.
     static func entry(_ wire: WireEntry) throws(ServiceError) -> Entry {
         Entry(
             conversation: try FieldReader.identifier(wire.conversation, "conversation"),

@@ -35,7 +35,6 @@ extension WireMine {
     }
 }
 
-/// Relations, in both directions.
 extension WireRelation {
     init(_ view: RelationView) {
         self.init()

@@ -1,6 +1,5 @@
 internal import ChatModel
 
-/// Retention, in both directions.
 extension WireRetention {
     init(_ retention: Retention) {
         self.init()

@@ -38,19 +38,14 @@ package final class ChatNode: Sendable {
     package let routes: Routes
     /// What the gateway asks besides, as for sockets and files.
     package let ports: NodePorts
-    /// What Slack's API asks.
     package let programs: ProgramPorts
-    /// What the node counts.
     package let meters = NodeMeters()
     /// How the node and its cluster stand.
     package let reports: NodeReports
-    /// Adds and removes nodes.
     package let membership: Membership
-    /// Lets invited machines in.
     package let admissions: Admissions
     /// Decides who votes and who leads.
     package let placements: Placements
-    /// Divides shards.
     package let splits: Splits
     /// Secrets that all nodes share.
     package let secrets: ClusterSecrets
@@ -62,7 +57,6 @@ package final class ChatNode: Sendable {
     package let backups: BackupSource
     /// Subscriptions to Web Push, and the pushing.
     package let pushes: Pushes
-    /// Delivers events to bots.
     package let botEvents: BotEvents
     /// Copies files between nodes, and gives their space back.
     package let media: MediaKeeper
@@ -87,13 +81,11 @@ package final class ChatNode: Sendable {
     /// Starts the jobs that go through the rows, which must not meet old rules.
     private let startPasses: @Sendable () -> Void
 
-    /// Rows and log.
     package var store: ShardStore { storage.store }
 
     /// Users' lists in memory, which the simulator compares with the rows.
     package var lists: ListCache { shards.lists }
 
-    /// The bytes of files.
     package var blobs: BlobStore { storage.blobs }
 
     /// Takes the data directory, recovers, and starts the lanes. Blocks on the disk. The directory

@@ -8,7 +8,6 @@ package import LSMTree
 /// what it answers. All replicas must run with equal ``Limits``. A copy shares the caches, so
 /// only one of the two may go on without ``forgetCaches()``.
 package struct ChatEngine {
-    /// Which shard.
     package let shard: UInt16
     /// What commands may take; the same on every replica.
     package let limits: Limits
@@ -117,9 +116,7 @@ package struct Applied: Sendable {
     package var events: [Event]
     /// What has expired by then may leave the disk.
     package var innerMs: Milliseconds
-    /// By which rules.
     package var level: ShardLevel
-    /// The shard's turn now.
     package var turn: Turn
     /// A clock was put right: much that was written before has quite another time now.
     package var hasOtherTimes: Bool

@@ -17,7 +17,6 @@ struct ClusterRules: Rules {
         applier.events.append(.map(map))
     }
 
-    /// Takes the next key.
     func setKey(_ key: ClusterKey) throws {
         let number = try ClusterRules.clusterKey(rows)?.number ?? 0
         guard key.number == number + 1 else {

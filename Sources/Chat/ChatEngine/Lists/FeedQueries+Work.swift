@@ -4,7 +4,6 @@ import LSMTree
 
 /// What users' lists are still to hear of one conversation.
 package struct FeedWork: Equatable, Sendable {
-    /// Whose change it is.
     package var conversation: ConversationID
     /// The change it reaches: clear the work up to here once all touches are committed.
     package var change: UInt64
@@ -13,9 +12,7 @@ package struct FeedWork: Equatable, Sendable {
 
     /// One list to touch.
     package struct Touch: Equatable, Sendable {
-        /// Whose list.
         package var user: UserID
-        /// What it hears.
         package var touch: FeedTouch
     }
 }

@@ -4,7 +4,6 @@ import LSMTree
 
 /// The messages of a conversation that were written since some time.
 package struct RecentMessages: Equatable, Sendable {
-    /// Where they stand.
     package var conversation: ConversationID
     /// From the first of them to the last.
     package var seqs: ClosedRange<EntrySequence>

@@ -15,7 +15,6 @@ package enum QuestionKind: UInt8, PortableCase {
 package protocol ShardQuestion: Portable {
     /// What one source finds.
     associatedtype Part: Portable
-    /// Its number.
     static var kind: QuestionKind { get }
 }
 

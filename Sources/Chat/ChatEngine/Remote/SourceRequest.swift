@@ -3,7 +3,6 @@ package import ChatModel
 
 /// A shard as a reader knows it. Two nodes that count the same splits mean the same slots.
 package struct ShardVersion: Equatable, PortableRecord {
-    /// Its number.
     package private(set) var shard: UInt32
     var splitCount: Int
 
@@ -51,7 +50,6 @@ package struct SourceRequest: Equatable, PortableRecord {
 
     /// The shards that it is about.
     package var shards: [ShardVersion]
-    /// What is asked.
     package private(set) var body: Body
 
     /// About how many bytes the request and its reply may take.

@@ -23,7 +23,6 @@ struct StampRow: StoredRow {
     /// Begins at 1 with level 2, which then stands for all that level 1 wrote.
     var turn: Turn = 0
 
-    /// Before the first batch.
     init() {}
 
     /// The row after a batch.

@@ -4,7 +4,6 @@ package struct Listing: Equatable, Sendable {
     package var query: String
     /// From the answer before.
     package var cursor: String?
-    /// Most items.
     package var limit: Int
 
     package init(query: String = "", cursor: String? = nil, limit: Int = 50) {

@@ -33,7 +33,6 @@ package struct UserView: Equatable, Sendable {
 package struct DeviceView: Equatable, Sendable {
     package var id: DeviceID
     package var name: String
-    /// When it signed in.
     package var createdAtMs: Milliseconds
     /// Its last use, to a day; nil on the day it signed in.
     package var usedAtMs: Milliseconds?
@@ -144,11 +143,9 @@ package struct ConversationView: Equatable, Sendable {
     package var kind: ConversationKind
     /// Shown to people; empty for direct ones.
     package var title: String
-    /// Members in all.
     package var memberCount: UInt64
     /// The first 100 by id.
     package var members: [MemberView]
-    /// The asker's role.
     package var role: Role
     /// The part that changes often. Its `marks` hold the first 100.
     package var state: ChangedView
@@ -192,11 +189,8 @@ package struct ConversationView: Equatable, Sendable {
 
 /// Where a page lies.
 package enum PageAnchor: Equatable, Sendable {
-    /// The newest entries.
     case newest
-    /// Those below a seq.
     case before(EntrySequence)
-    /// Those above a seq.
     case after(EntrySequence)
     /// Those on both sides of a seq, and itself.
     case around(EntrySequence)
@@ -209,9 +203,7 @@ package struct PageView: Equatable, Sendable {
     package var entries: [Entry]
     /// More in the direction asked for.
     package var hasMore: Bool
-    /// More below.
     package var hasMoreBefore: Bool
-    /// More above.
     package var hasMoreAfter: Bool
     /// The first seq the asker may read.
     package var floor: EntrySequence
@@ -309,11 +301,9 @@ package struct PresenceView: Equatable, PortableRecord {
 
 /// An upload, as its uploader sees it.
 package struct BlobView: Equatable, Sendable {
-    /// The random id.
     package var blob: BlobID
     /// A signed URL, relative to the server.
     package var url: String
-    /// Bytes.
     package var size: UInt64
     /// MIME type.
     package var type: String

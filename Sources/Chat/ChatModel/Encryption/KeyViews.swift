@@ -101,7 +101,6 @@ package struct SharedKeys: Equatable, PortableRecord {
     /// Most keys of a call.
     package static let countMax = 200
 
-    /// The receiver.
     package var user: UserID
     /// At most one for each key epoch.
     package var keys: [Key]

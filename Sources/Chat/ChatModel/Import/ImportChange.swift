@@ -35,9 +35,7 @@ package struct ImportedConversation: Equatable, PortableRecord {
     package var title: String
     /// Of a group.
     package var description: String
-    /// Who founds it.
     package var owner: UserID
-    /// The others.
     package var members: [UserID]
     /// When they join: at its first message.
     package var atMs: Milliseconds
@@ -75,7 +73,6 @@ package struct ImportedMessage: Equatable, PortableRecord {
     package struct Reaction: Equatable, PortableRecord {
         /// One emoji.
         package var emoji: String
-        /// Who put it there.
         package var user: UserID
 
         package init(emoji: String, user: UserID) { (self.emoji, self.user) = (emoji, user) }
@@ -89,7 +86,6 @@ package struct ImportedMessage: Equatable, PortableRecord {
 
     /// The cid stands for the message's id in the other program.
     package var author: Author
-    /// When it was sent.
     package var atMs: Milliseconds
     /// What it says; ``replyTo`` takes the place of the seq in it.
     package var content: MessageContent

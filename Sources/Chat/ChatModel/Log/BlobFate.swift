@@ -40,7 +40,6 @@ package struct BlobFate: Equatable, PortableRecord {
 
     /// Counts changes, from 1. Only the next step is applied, so a late command does nothing.
     package var step: UInt64
-    /// Where it is now.
     package var state: State
 
     package init(step: UInt64, _ state: State) {

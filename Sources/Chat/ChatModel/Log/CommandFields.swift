@@ -2,7 +2,6 @@ package import Bytes
 
 /// Who sends, and their id of the send.
 package struct Author: Equatable, Hashable, PortableRecord {
-    /// The sender.
     package var user: UserID
     /// Made once per message; a retry repeats it.
     package var cid: ClientMessageID
@@ -25,13 +24,10 @@ package struct NewAccount: Equatable, PortableRecord {
     package var user: UserID
     /// 3…32 of `a-z 0-9 _ . -`.
     package var name: String
-    /// Shown to people.
     package var displayName: String
     /// What ``Secrets`` made of the password: salt, parameters, hash.
     package var credential: [UInt8]
-    /// The first device.
     package var device: DeviceID
-    /// Its name.
     package var deviceName: String
 
     package init(
@@ -58,11 +54,9 @@ package struct NewAccount: Equatable, PortableRecord {
 
 /// What to change in a profile; nil keeps.
 package struct ProfileChange: Equatable, PortableRecord {
-    /// New display name.
     package var displayName: String?
     /// New avatar: a blob id as text, empty clears.
     package var avatar: String?
-    /// New credential.
     package var credential: [UInt8]?
     /// Whether others may see when this user was last seen.
     package var isLastSeenVisible: Bool?
@@ -91,9 +85,7 @@ package struct NewGroup: Equatable, PortableRecord {
     package var conversation: ConversationID
     /// Its first owner.
     package var creator: UserID
-    /// The other first members.
     package var members: [UserID]
-    /// Shown to people.
     package var title: String
 
     package init(conversation: ConversationID, creator: UserID, members: [UserID], title: String) {
@@ -115,13 +107,10 @@ package struct NewGroup: Equatable, PortableRecord {
 
 /// A user's place in a conversation, as its leader tells their list.
 package struct FeedTouch: Equatable, PortableRecord {
-    /// Which conversation.
     package var conversation: ConversationID
     /// The conversation's change counter (entries and marks) at the source.
     package var change: UInt64
-    /// Its head.
     package var head: EntrySequence
-    /// Its message count.
     package var m: MessageNumber
     /// Set when the user is no longer a member: their own last membership entry.
     package var leftSeq: EntrySequence?
@@ -156,15 +145,12 @@ package enum WorkKind: UInt8, PortableCase {
 
 /// What is kept about an upload.
 package struct BlobRecord: Equatable, PortableRecord {
-    /// The random id outside.
     package var blob: BlobID
     /// SHA-256 of the content, kept inside.
     package var contentHash: [UInt8]
-    /// Who uploaded it.
     package var uploader: UserID
     /// MIME type.
     package var type: String
-    /// Bytes.
     package var size: UInt64
     /// Pixels of an image, when known.
     package var width: UInt32?
@@ -235,15 +221,11 @@ package enum CommandResult: Equatable, Portable {
 
 /// The answer to a send, edit or erase.
 package struct Sent: Equatable, PortableRecord {
-    /// Where.
     package var conversation: ConversationID
     /// The entry's position.
     package var seq: EntrySequence
-    /// Its message count.
     package var m: MessageNumber
-    /// Its stamp.
     package var atMs: Milliseconds
-    /// The client's id.
     package var cid: ClientMessageID
     /// True when an earlier try had made it.
     package var isDuplicate: Bool

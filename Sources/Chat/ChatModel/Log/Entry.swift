@@ -35,7 +35,6 @@ package struct Entry: Equatable, Sendable {
                 body: body))
     }
 
-    /// Where it stands.
     package var conversation: ConversationID {
         get { storage.fields.conversation }
         set { ownStorage().fields.conversation = newValue }
@@ -59,7 +58,6 @@ package struct Entry: Equatable, Sendable {
         set { ownStorage().fields.cid = newValue }
     }
 
-    /// Who caused it.
     package var from: UserID {
         get { storage.fields.from }
         set { ownStorage().fields.from = newValue }
@@ -71,7 +69,6 @@ package struct Entry: Equatable, Sendable {
         set { ownStorage().fields.atMs = newValue }
     }
 
-    /// What happened.
     package var body: EntryBody {
         get { storage.fields.body }
         set { ownStorage().fields.body = newValue }

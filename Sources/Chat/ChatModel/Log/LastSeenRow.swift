@@ -2,7 +2,6 @@ package import Bytes
 
 /// A last seen time on its way to the store.
 package struct LastSeenRow: Equatable, PortableRecord {
-    /// Whose.
     package var user: UserID
     /// The last activity.
     package var atMs: Milliseconds

@@ -3,13 +3,11 @@ import Bytes
 /// A blob in a message. A sender names `blob`, `name` and `look`; the rest is filled in from the
 /// blob's own row when the command is made.
 package struct MediaReference: Equatable, Sendable {
-    /// Which upload.
     package var blob: BlobID
     /// File name for people.
     package var name: String
     /// MIME type.
     package var type: String
-    /// Bytes.
     package var size: UInt64
     /// What can be shown of a picture or video before it is loaded.
     package var look: Look
@@ -52,7 +50,6 @@ package struct Look: Equatable, Sendable {
         self.preview = preview
     }
 
-    /// Takes what ``write(to:)`` appended.
     init(from reader: inout ByteReader) throws(DecodeError) {
         let bits = try reader.readByte()
         guard bits < 16 else {

@@ -49,7 +49,6 @@ package struct MessageContent: Equatable, Sendable {
         self.init(text, nil)
     }
 
-    /// Takes what ``write(to:)`` appended.
     package init(from reader: inout ByteReader) throws(DecodeError) {
         let text = try reader.readUTF8()
         self.init(text.span, try Self.readExtras(&reader))
@@ -88,7 +87,6 @@ package struct MessageContent: Equatable, Sendable {
         set { change { $0.mentions = newValue } }
     }
 
-    /// Attached blobs.
     package var media: [MediaReference] {
         get { hasMedia ? extras.media : [] }
         set { change { $0.media = newValue } }
@@ -116,7 +114,6 @@ package struct MessageContent: Equatable, Sendable {
     /// True if it answers nothing, names nobody, has no files, and is neither encrypted nor in a
     /// thread.
     package var isOnlyText: Bool { bits == 0 }
-    /// Whether it has ``media``.
     package var hasMedia: Bool { bits & Has.media != 0 }
     /// Whether it has ``encrypted`` bytes.
     package var isEncrypted: Bool { bits & Has.encrypted != 0 }

@@ -9,7 +9,6 @@ package struct Admission: Equatable, PortableRecord {
         case invitation(by: UserID?)
     }
 
-    /// The group.
     package var conversation: ConversationID
     /// Checked when they join.
     package var ground: Ground

@@ -43,7 +43,6 @@ extension Invitation {
     /// Takes every field, so that the engine's rules for going back can name them all.
     package static let memberwise = Self.init(id:maker:key:terms:used:seenBy:)
 
-    /// An unused invitation.
     package init(id: InvitationID, maker: UserID?, key: UInt64, terms: Terms) {
         self.id = id
         self.maker = maker

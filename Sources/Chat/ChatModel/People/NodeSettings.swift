@@ -16,7 +16,6 @@ package struct NodeSettings: Equatable, Portable {
         self.values = values
     }
 
-    /// Reads one; throws ``DecodeError``.
     package init(from reader: inout ByteReader) throws(DecodeError) {
         self.init(node: try reader.readFixed(), rules: try PeopleRules(from: &reader), values: [:])
         var last: String?

@@ -34,7 +34,6 @@ package struct OwnSettings: Equatable, PortableRecord {
     /// Whether it has a section or saved messages.
     package var isSorting: Bool { section != nil || !saved.isEmpty || !unsaved.isEmpty }
 
-    /// Nothing is set.
     package init() {}
 
     /// These settings after a change.

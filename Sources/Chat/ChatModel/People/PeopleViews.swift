@@ -100,7 +100,6 @@ package struct ReportView: Equatable, Sendable {
     /// Also tells when it was made.
     package var id: ReportID
     package var reporter: UserView
-    /// About whom.
     package var user: UserView
     /// In the reporter's words.
     package var reason: String

@@ -37,7 +37,6 @@ package enum FriendState: UInt8, PortableCase {
 
 /// What a user may know of their relation to another: not whether they are blocked.
 package struct RelationView: Equatable, PortableRecord {
-    /// The other.
     package var user: UserID
     /// Nil if nobody has asked.
     package var state: FriendState?

@@ -31,9 +31,7 @@ package struct Report: Equatable, PortableRecord {
         }
     }
 
-    /// Who complains.
     package var reporter: UserID
-    /// About whom.
     package var user: UserID
     /// In the reporter's words.
     package var reason: String

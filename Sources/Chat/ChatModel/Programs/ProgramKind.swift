@@ -17,7 +17,6 @@ package struct WebhookOrigin: Equatable, PortableRecord {
     package var group: ConversationID
     /// Nil when it was made with the operator's token.
     package var maker: UserID?
-    /// When it was made.
     package var atMs: Milliseconds
 
     package init(group: ConversationID, maker: UserID?, atMs: Milliseconds) {

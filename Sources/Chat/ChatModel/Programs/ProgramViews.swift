@@ -40,7 +40,6 @@ package struct BotView: Equatable, Sendable {
 
 /// What a bot proves itself with, and what proves the server to it.
 package struct BotSecrets: Equatable, Sendable {
-    /// For calls.
     package var token: String
     /// The same with the prefix that Slack's libraries expect for Socket Mode.
     package var appToken: String

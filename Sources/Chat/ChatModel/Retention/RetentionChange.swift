@@ -47,7 +47,6 @@ package enum RetentionChange: Equatable, Portable {
 /// The end of all messages up to a seq, or of their files. A message that has nothing but files
 /// ends with them.
 package struct Expiry: Equatable, PortableRecord {
-    /// The last seq.
     package var upTo: EntrySequence
     /// The text stays.
     package var isOfFiles: Bool

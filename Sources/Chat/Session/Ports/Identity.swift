@@ -2,11 +2,9 @@ package import ChatModel
 
 /// Who asks: a user on a device, let in by a token or ticket.
 package struct Identity: Equatable, Sendable {
-    /// The account.
     package var user: UserID
     /// The device that the token was given to.
     package var device: DeviceID
-    /// When the token ends.
     package var expiresAtMs: Milliseconds
     /// The ``ClusterKey/generation`` that proved it.
     package var key: UInt64 = 0

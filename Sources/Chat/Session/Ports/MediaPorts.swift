@@ -44,7 +44,6 @@ package protocol UploadPort: AnyObject, Sendable {
     func append(_ bytes: [UInt8], answer: @escaping Answer<Void>)
     /// Adds the last bytes, makes the upload durable and registers it.
     func finish(with last: [UInt8], answer: @escaping Answer<BlobView>)
-    /// Forgets it.
     func abandon()
 }
 
@@ -52,7 +51,6 @@ package protocol UploadPort: AnyObject, Sendable {
 package struct UploadState: Sendable {
     /// Its id, and that of the file that it becomes.
     package let blob: BlobID
-    /// Its bytes.
     package let size: UInt64
     /// Those that are durable.
     package let offset: UInt64
@@ -107,7 +105,6 @@ package enum BlobAccess: Sendable {
 
 /// What a signed URL says.
 package struct MediaLink: Equatable, Sendable {
-    /// The file.
     package var blob: BlobID
     /// What shows it; nil: the link is its uploader's.
     package var place: MediaPlace?

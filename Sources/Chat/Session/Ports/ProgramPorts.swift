@@ -4,7 +4,6 @@ package import ChatModel
 /// at once and are answered on another thread.
 package struct ProgramPorts: Sendable {
     package let changes: any ChangePort
-    /// Incoming webhooks.
     package let webhooks: any WebhookPort
     /// What bots ask beside the questions of every member.
     package let bots: any BotPort
@@ -38,9 +37,7 @@ package protocol WebhookPort: Sendable {
 
 /// A webhook that may post one message.
 package struct AdmittedWebhook: Sendable {
-    /// Its account.
     package let identity: Identity
-    /// Its group.
     package let group: ConversationID
 
     package init(identity: Identity, group: ConversationID) {
@@ -106,7 +103,6 @@ package struct CommandReply: Sendable {
         case replacedIfPrivate
     }
 
-    /// What it says.
     package var content: MessageContent
     /// False when only the person who wrote the command is to read it.
     package var isPublic: Bool
@@ -137,7 +133,6 @@ package protocol BotEventPort: Sendable {
 
 /// The right to open a socket for a bot.
 package struct SocketTicket: Sendable {
-    /// The bot.
     package let bot: Identity
     /// Above that of every socket that the bot had when the ticket was issued.
     package let number: UInt64
@@ -151,9 +146,7 @@ package struct SocketTicket: Sendable {
 
 /// An event on its way to a bot.
 package struct BotDelivery: Sendable {
-    /// What happened.
     package let event: BotEvent
-    /// Who is told.
     package let bot: UserID
     /// For a command: a text that lets its holder answer it.
     package let permit: String?
@@ -187,7 +180,6 @@ package protocol BotPoster: Sendable {
 package struct BotEndpoint: Sendable {
     /// The bot's user name, for the log.
     package let name: String
-    /// Its `eventsUrl`.
     package let url: String
     /// The key of the signature.
     package let signingSecret: String

@@ -60,7 +60,6 @@ actor NodeRouter: HTTPCaller {
         self.onMove = onMove
     }
 
-    /// Replaces the addresses.
     func use(_ addresses: [ServerAddress]) {
         self.addresses = addresses
         if !addresses.contains(current) { current = addresses[0] }

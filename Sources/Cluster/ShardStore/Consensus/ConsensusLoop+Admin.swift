@@ -4,7 +4,6 @@ package import Replication
 
 /// One shard as a node sees it.
 package struct ShardReport: Equatable, Sendable {
-    /// The shard.
     package var shard: UInt32
     /// leader, follower, candidate or learner; remote if the node has no replica.
     package var role: String
@@ -18,11 +17,9 @@ package struct ShardReport: Equatable, Sendable {
     package var appliedIndex: UInt64
     /// On this node's disk up to here.
     package var durableIndex: UInt64
-    /// The log's last entry.
     package var lastIndex: UInt64
     /// The log starts above here.
     package var baseIndex: UInt64
-    /// Nodes that vote.
     package var voters: [NodeNumber]
     /// Nodes that get the log and do not vote.
     package var learners: [NodeNumber]

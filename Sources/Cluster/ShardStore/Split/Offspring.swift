@@ -34,7 +34,6 @@ struct Offspring: Equatable, Sendable {
 }
 
 extension Offspring {
-    /// Takes what ``write(to:)`` appended.
     init(of shard: ShardID, from reader: inout ByteReader) throws {
         let start = reader.offset
         splits = try reader.readList(max: Int(ShardMap.dataShardsMax))

@@ -9,7 +9,6 @@ import Routing
 import Session
 import WireProtocol
 
-/// Streams exports.
 struct ExportRoutes {
     private let broken = BrokenDownloads()
 

@@ -3,7 +3,6 @@ import Encodings
 import HummingbirdCore
 import WireProtocol
 
-/// The handlers of ``HealthCalls``.
 enum HealthRoutes {
     static var all: [RawRoute] {
         [

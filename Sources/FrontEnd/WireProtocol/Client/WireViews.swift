@@ -16,7 +16,6 @@ enum WireViews {
         return view
     }
 
-    /// A whole conversation.
     static func conversation(_ wire: WireConversation) throws(ServiceError) -> ConversationView {
         guard let kind = ConversationKind(wire.kind) else {
             throw ServiceError.invalid("kind", "is not known")
@@ -46,7 +45,6 @@ enum WireViews {
         return view
     }
 
-    /// A page.
     static func page(_ wire: WirePage) throws(ServiceError) -> PageView {
         var view = PageView(
             conversation: try FieldReader.identifier(wire.conversation, "conversation"),
@@ -63,7 +61,6 @@ enum WireViews {
         return view
     }
 
-    /// What a search found.
     static func results(_ wire: WireResults) throws(ServiceError) -> SearchView {
         let hits = try wire.hits.map { hit throws(ServiceError) in
             SearchHitView(
@@ -92,7 +89,6 @@ enum WireViews {
             read: wire.read)
     }
 
-    /// A user.
     static func user(_ wire: WireUser) throws(ServiceError) -> UserView {
         var view = UserView(
             id: try FieldReader.identifier(wire.id, "id"), username: wire.username,
@@ -103,7 +99,6 @@ enum WireViews {
         return view
     }
 
-    /// A user's presence.
     static func presence(_ wire: WirePresence) throws(ServiceError) -> PresenceView {
         guard let state = PresenceState(wire.state) else {
             throw ServiceError.invalid("state", "is not known")
@@ -113,7 +108,6 @@ enum WireViews {
             lastSeenMs: wire.hasLastSeenMs ? wire.lastSeenMs : nil)
     }
 
-    /// A node.
     static func node(_ wire: WireNode) -> NodeView {
         NodeView(id: wire.id, url: wire.url, load: wire.load, isSelf: wire.self_p)
     }

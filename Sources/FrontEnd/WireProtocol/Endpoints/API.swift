@@ -130,7 +130,6 @@ package enum API {
         case text
         /// One of these words.
         case choice([String])
-        /// A UUID.
         case id
         case flag
         /// A 64-bit number, which is written as text.

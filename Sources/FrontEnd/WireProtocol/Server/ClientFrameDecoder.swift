@@ -6,7 +6,6 @@ internal import SwiftProtobuf
 package struct RejectedFrame: Error, Equatable, Sendable {
     /// The frame's id, when it could be read.
     package let id: String?
-    /// What to answer.
     package let error: ServiceError
 }
 

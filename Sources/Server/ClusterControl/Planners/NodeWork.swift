@@ -9,7 +9,6 @@ package import ShardStore
 package struct NodeWork: Equatable, PortableRecord {
     /// A shard for which the node answers from its own rows.
     package struct Shard: Equatable, PortableRecord {
-        /// Its number.
         package private(set) var shard: ShardID
         /// How many slots it had. A split makes the figures void.
         package private(set) var slotCount: Int
@@ -60,7 +59,6 @@ package struct NodeWork: Equatable, PortableRecord {
 
     /// The share of the time in which the apply lane worked.
     package var busyRatio = 0.0
-    /// The local shards.
     package var shards: [Shard] = []
     /// The shards of which it has no rows.
     package var vacant: [ShardID] = []

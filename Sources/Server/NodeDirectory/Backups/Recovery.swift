@@ -73,7 +73,6 @@ package final class Recovery: @unchecked Sendable {
         }
     }
 
-    /// The data directory.
     package var directory: String { replacement.directory }
 
     /// Gives the directory back.

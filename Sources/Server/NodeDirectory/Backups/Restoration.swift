@@ -35,7 +35,6 @@ package struct Restoration {
     static let mark = "RESTORING"
     private static let names = ["SUPERBLOCK", "tree", "log", "blobs", "search"]
 
-    /// The backup.
     package let manifest: BackupManifest
     /// What was erased up to then stays erased.
     package private(set) var erasuresKnownUntilMs: Milliseconds

@@ -73,7 +73,6 @@ struct Admin: AsyncParsableCommand {
         }
     }
 
-    /// All nodes.
     struct Nodes: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List all nodes, as the asked node sees them.")
@@ -82,7 +81,6 @@ struct Admin: AsyncParsableCommand {
         func run() async throws { try await target.show(ClusterCalls.nodes()) }
     }
 
-    /// All shards.
     struct Shards: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List all shards, as the asked node sees them.")

@@ -7,7 +7,6 @@ import WireProtocol
 
 /// The commands of `magpie admin` that change a cluster's nodes or its key.
 extension Admin {
-    /// Makes another key.
     struct NewKey: DestroyingCommand {
         static let configuration = CommandConfiguration(
             abstract:
@@ -60,7 +59,6 @@ extension Admin {
         }
     }
 
-    /// Adds a node.
     struct AddNode: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add a node to the cluster.",
@@ -97,7 +95,6 @@ extension Admin {
         }
     }
 
-    /// Removes a node.
     struct RemoveNode: DestroyingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Take a node out of the cluster, for good.",

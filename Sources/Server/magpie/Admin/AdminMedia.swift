@@ -4,7 +4,6 @@ import Foundation
 import MagpieServer
 import WireProtocol
 
-/// `magpie admin media …`
 struct AdminMedia: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "media",

@@ -7,7 +7,6 @@ extension PlacementPolicy.Survival: ExpressibleByArgument {}
 
 /// The commands of `magpie admin` that say where nodes stand and what the cluster must survive.
 extension Admin {
-    /// Where a node stands.
     struct SiteOptions: ParsableArguments {
         @Option(help: "Its region: zones that lie close together, such as eu.")
         var region: String?
@@ -56,7 +55,6 @@ extension Admin {
             subcommands: [SetPlacement.self])
     }
 
-    /// `magpie admin placement set`.
     struct SetPlacement: AsyncParsableCommand {
         enum Replicas: String, CaseIterable, ExpressibleByArgument {
             case three = "3"
