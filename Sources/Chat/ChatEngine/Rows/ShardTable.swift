@@ -54,47 +54,64 @@ enum ShardTable: UInt8, CaseIterable {
     case invitationRequired = 34
     case secondFactorRequired = 36
 
-    var definition: RowDefinition {
+    /// Which shard has a row, also after a split.
+    enum Home {
+        /// The shard of the user or conversation that the key names at that end, or the value.
+        case lastUser, lastConversation, firstConversation, conversationInValue
+        /// Each of these shards has its own. Usage counts only as a wrapping sum over all of them,
+        /// so a child may go below zero.
+        case shardsOfConversations, allShards
+        case meta
+    }
+
+    private var declaration: (Home, key: [KeyPart], ValueLayout, RestoreRule) {
         switch self {
-        case .changedProfiles: define([.time("atMs"), .id("user")], .empty, .older)
-        case .usernames, .bots: define([.term("name"), .id("user")], .empty, .older)
-        case .userTerms: define([.term("term"), .id("user")], .empty, .older)
+        case .changedProfiles: (.lastUser, [.time("atMs"), .id("user")], .empty, .older)
+        case .usernames, .bots: (.lastUser, [.term("name"), .id("user")], .empty, .older)
+        case .userTerms: (.lastUser, [.term("term"), .id("user")], .empty, .older)
         case .groupTitles, .groupTerms:
-            define([.term("term"), .id("conversation")], .empty, .older)
+            (.lastConversation, [.term("term"), .id("conversation")], .empty, .older)
         case .friends, .blocks, .unanswered:
-            define([.id("user"), .id("other")], .id("conversation"), .older)
-        case .chores, .grants: define([.time("dueMs"), .id("user")], .empty, .older)
-        case .guests: define([.time("untilMs"), .id("user")], .empty, .older)
-        case .usage: define([.id("user")], .signed("bytes"), .older)
-        case .pushCursor: define([], .row(PushCursor.self), .dropped)
-        case .retained, .exempt: define([.id("conversation")], .empty, .older)
-        case .defaultGroups: define([.id("conversation")], .empty, .newer(.defaultGroup))
-        case .joined: define([.id("user"), .id("conversation")], .empty, .older)
+            (.conversationInValue, [.id("user"), .id("other")], .id("conversation"), .older)
+        case .chores, .grants: (.lastUser, [.time("dueMs"), .id("user")], .empty, .older)
+        case .guests: (.lastUser, [.time("untilMs"), .id("user")], .empty, .older)
+        case .usage: (.shardsOfConversations, [.id("user")], .signed("bytes"), .older)
+        case .pushCursor: (.shardsOfConversations, [], .row(PushCursor.self), .dropped)
+        case .retained, .exempt: (.lastConversation, [.id("conversation")], .empty, .older)
+        case .defaultGroups: (.meta, [.id("conversation")], .empty, .newer(.defaultGroup))
+        case .joined: (.lastConversation, [.id("user"), .id("conversation")], .empty, .older)
         case .botSeats:
-            define([.id("user"), .conversationKind, .id("conversation")], .empty, .older)
-        case .webhooks: define([.id("conversation"), .id("user")], .empty, .older)
-        case .mentionCursor: define([], .row(MentionCursor.self), .older)
-        case .splits: define([], .row(SplitsRow.self), .droppedInMetaShard)
+            (
+                .lastConversation, [.id("user"), .conversationKind, .id("conversation")], .empty,
+                .older
+            )
+        case .webhooks: (.firstConversation, [.id("conversation"), .id("user")], .empty, .older)
+        case .mentionCursor: (.shardsOfConversations, [], .row(MentionCursor.self), .older)
+        case .splits: (.allShards, [], .row(SplitsRow.self), .droppedInMetaShard)
         case .invitations:
-            define([.secret("invitation")], .row(Invitation.self), .newer(.invitation))
-        case .invitationMakers: define([.id("maker"), .secret("invitation")], .empty, .older)
-        case .invitationEnds: define([.time("expiresMs"), .secret("invitation")], .empty, .older)
-        case .invitationUses: define([.secret("invitation"), .id("user")], .empty, .older)
-        case .reports: define([.id("report")], .row(Report.self), .newer(.report))
-        case .membersMayInvite: define([], .empty, .newer(.membersMayInvite))
-        case .subjects: define([.id("subject")], .id("user"), .older)
-        case .retentionPolicy: define([], .row(RetentionPolicy.self), .newer(.retentionPolicy))
-        case .retentionDelay: define([], .row(RetentionDelay.self), .newer(.retentionDelay))
-        case .reportCopies: define([.time("endMs"), .id("report")], .empty, .older)
-        case .invitationRequired: define([], .empty, .newer(.needForInvitation))
-        case .secondFactorRequired: define([], .number("ofWhom"), .newer(.needForSecondFactor))
+            (.meta, [.secret("invitation")], .row(Invitation.self), .newer(.invitation))
+        case .invitationMakers: (.meta, [.id("maker"), .secret("invitation")], .empty, .older)
+        case .invitationEnds: (.meta, [.time("expiresMs"), .secret("invitation")], .empty, .older)
+        case .invitationUses: (.meta, [.secret("invitation"), .id("user")], .empty, .older)
+        case .reports: (.meta, [.id("report")], .row(Report.self), .newer(.report))
+        case .membersMayInvite: (.meta, [], .empty, .newer(.membersMayInvite))
+        case .subjects: (.meta, [.id("subject")], .id("user"), .older)
+        case .retentionPolicy: (.meta, [], .row(RetentionPolicy.self), .newer(.retentionPolicy))
+        case .retentionDelay: (.meta, [], .row(RetentionDelay.self), .newer(.retentionDelay))
+        case .reportCopies: (.meta, [.time("endMs"), .id("report")], .empty, .older)
+        case .invitationRequired: (.meta, [], .empty, .newer(.needForInvitation))
+        case .secondFactorRequired: (.meta, [], .number("ofWhom"), .newer(.needForSecondFactor))
         }
     }
 
-    private func define(_ key: [KeyPart], _ value: ValueLayout, _ restore: RestoreRule)
-        -> RowDefinition
-    {
-        RowDefinition(
+    private static let homes: [ShardTable: Home] = Dictionary(
+        uniqueKeysWithValues: allCases.map { ($0, $0.declaration.0) })
+
+    var home: Home { Self.homes[self] ?? .meta }
+
+    var definition: RowDefinition {
+        let (_, key, value, restore) = declaration
+        return RowDefinition(
             kind: "\(self)", name: "\(self)", keyspace: .meta, field: rawValue, owner: .shard,
             keys: [key], value: value, restore: restore)
     }

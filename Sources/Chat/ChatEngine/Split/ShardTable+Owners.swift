@@ -3,54 +3,42 @@ import LSMTree
 
 /// Which rows of a shard as a whole go with a slot when the shard is split.
 extension ShardTable {
-    /// Where a row names the user or conversation whose commands write it.
-    private enum Owner { case endOfKey, startOfKey, value }
-
-    private var owner: (name: Owner, kind: Slot.Kind)? {
-        switch self {
-        case .changedProfiles, .usernames, .userTerms, .chores, .grants, .guests, .bots:
-            (.endOfKey, .accounts)
-        case .groupTitles, .groupTerms, .retained, .exempt, .joined, .botSeats:
-            (.endOfKey, .conversations)
-        case .webhooks: (.startOfKey, .conversations)
-        case .friends, .blocks, .unanswered: (.value, .conversations)
-        // Usage counts only as a wrapping sum over all shards, so a child may go below zero.
-        case .usage, .pushCursor, .mentionCursor, .splits: nil
-        case .invitations, .invitationMakers, .invitationEnds, .invitationUses, .reports,
-            .membersMayInvite, .defaultGroups, .subjects, .retentionPolicy, .retentionDelay,
-            .reportCopies, .invitationRequired, .secondFactorRequired:
-            nil
-        }
-    }
-
     /// The numbers under which a reader finds all rows of the table.
     func prefixes(in map: ShardMap) -> [UInt16] {
         let shards: [UInt32] =
-            switch self {
-            case .usage, .pushCursor, .mentionCursor: map.owners(of: .conversations)
-            case .splits: map.all
-            default: owner.map { map.owners(of: $0.kind) } ?? [ShardMap.meta]
+            switch home {
+            case .lastUser: map.owners(of: .accounts)
+            case .lastConversation, .firstConversation, .conversationInValue,
+                .shardsOfConversations:
+                map.owners(of: .conversations)
+            case .allShards: map.all
+            case .meta: [ShardMap.meta]
             }
         return shards.flatMap(map.tablePrefixes)
     }
 
-    private static func table(of key: [UInt8]) -> ShardTable? {
-        key.dropFirst(KeySchema.partitionBytes).first.flatMap(ShardTable.init)
+    private static func home(of key: [UInt8]) -> Home {
+        key.dropFirst(KeySchema.partitionBytes).first.flatMap(ShardTable.init)?.home ?? .meta
     }
 
     /// Whether the row of a key in `meta` belongs to a slot.
-    static func followsSlot(_ key: [UInt8]) -> Bool { table(of: key)?.owner != nil }
+    static func followsSlot(_ key: [UInt8]) -> Bool {
+        switch home(of: key) {
+        case .lastUser, .lastConversation, .firstConversation, .conversationInValue: true
+        case .shardsOfConversations, .allShards, .meta: false
+        }
+    }
 
     /// The slot that a row in `meta` belongs to, if any.
     static func slot(of key: [UInt8], value: [UInt8]) -> Slot? {
-        guard let owner = table(of: key)?.owner else { return nil }
-        let id: ArraySlice<UInt8> =
-            switch owner.name {
-            case .endOfKey: key.suffix(16)
-            case .startOfKey: key.dropFirst(KeySchema.partitionBytes + 1).prefix(16)
-            case .value: value.suffix(16)
-            }
-        return owner.kind == .accounts ? UserID(bytes: id)?.slot : ConversationID(bytes: id)?.slot
+        switch home(of: key) {
+        case .lastUser: UserID(bytes: key.suffix(16))?.slot
+        case .lastConversation: ConversationID(bytes: key.suffix(16))?.slot
+        case .firstConversation:
+            ConversationID(bytes: key.dropFirst(KeySchema.partitionBytes + 1).prefix(16))?.slot
+        case .conversationInValue: ConversationID(bytes: value.suffix(16))?.slot
+        case .shardsOfConversations, .allShards, .meta: nil
+        }
     }
 
     /// The key of the same row in the tables of another shard.

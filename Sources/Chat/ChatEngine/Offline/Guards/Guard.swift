@@ -28,57 +28,70 @@ struct Guard {
     let follow: (Difference<[UInt8]?>) throws -> Void
 }
 
-extension RestoreRule.Closure {
-    var `guard`: Guard {
-        switch self {
-        case .clusterKey:
-            // ``RowMending/isKeyInDoubt`` has the caller replace it.
-            Guard(ifLost: .rebuilt) { try $0.keepKey() }
-        case .needForInvitation:
-            Guard(ifLost: .denied { try $0.requireInvitation() }) { try $0.keepNeedForInvitation() }
-        case .needForSecondFactor: .needForSecondFactor
-        case .membersMayInvite:
-            Guard(absence: .closes, ifLost: .opensNothing) { try $0.keepMembersFromInviting() }
-        case .defaultGroup:
-            Guard(absence: .closes, ifLost: .opensNothing) { try $0.keepNewcomersOut() }
-        case .invitation:
-            Guard(absence: .closesInDoubt, ifLost: .opensNothing) { try $0.followInvitation() }
-        case .report: Guard(absence: .closes, ifLost: .opensNothing) { try $0.followReport() }
-        case .retentionPolicy:
-            Guard(ifLost: .opensNothing) { try $0.decoded(absent: RetentionPolicy())?.follow() }
-        case .retentionDelay:
-            Guard(ifLost: .denied { try $0.delayRetention() }) { try $0.keepRetentionDelay() }
-        case .profile: Guard(ifLost: .rebuilt) { try $0.decoded(ProfileRow.self)?.follow() }
-        case .device:
-            Guard(absence: .closesInDoubt, ifLost: .opensNothing) { try $0.keepSignedOut() }
-        case .subscriptions:
-            Guard(absence: .closes, ifLost: .opensNothing) {
-                try $0.decoded(absent: SubscriptionsRow())?.follow()
+extension RestoreRule {
+    /// The kinds of rows that decide who may do or read something, or what is erased. Each has a
+    /// ``Guard``. They are followed in this order, so that each finds what it builds on.
+    enum Closure: CaseIterable {
+        case clusterKey, needForInvitation, needForSecondFactor, membersMayInvite, defaultGroup
+        case invitation, report, retentionPolicy, retentionDelay
+        case profile, device, subscriptions, password, identities, secondFactor, botSettings
+        case account
+        case deletion, head, groupProfile, retention, membership, relation
+        case keyEpoch, wrappedKeys, entry, droppedEntries, retiredBlob
+
+        var `guard`: Guard {
+            switch self {
+            case .clusterKey:
+                // ``RowMending/isKeyInDoubt`` has the caller replace it.
+                Guard(ifLost: .rebuilt) { try $0.keepKey() }
+            case .needForInvitation:
+                Guard(ifLost: .denied { try $0.requireInvitation() }) {
+                    try $0.keepNeedForInvitation()
+                }
+            case .needForSecondFactor: .needForSecondFactor
+            case .membersMayInvite:
+                Guard(absence: .closes, ifLost: .opensNothing) { try $0.keepMembersFromInviting() }
+            case .defaultGroup:
+                Guard(absence: .closes, ifLost: .opensNothing) { try $0.keepNewcomersOut() }
+            case .invitation:
+                Guard(absence: .closesInDoubt, ifLost: .opensNothing) { try $0.followInvitation() }
+            case .report: Guard(absence: .closes, ifLost: .opensNothing) { try $0.followReport() }
+            case .retentionPolicy:
+                Guard(ifLost: .opensNothing) { try $0.decoded(absent: RetentionPolicy())?.follow() }
+            case .retentionDelay:
+                Guard(ifLost: .denied { try $0.delayRetention() }) { try $0.keepRetentionDelay() }
+            case .profile: Guard(ifLost: .rebuilt) { try $0.decoded(ProfileRow.self)?.follow() }
+            case .device:
+                Guard(absence: .closesInDoubt, ifLost: .opensNothing) { try $0.keepSignedOut() }
+            case .subscriptions:
+                Guard(absence: .closes, ifLost: .opensNothing) {
+                    try $0.decoded(absent: SubscriptionsRow())?.follow()
+                }
+            case .password: Guard(ifLost: .opensNothing) { try $0.keepPassword() }
+            case .identities:
+                Guard(ifLost: .opensNothing) { try $0.decoded(absent: IdentitiesRow())?.follow() }
+            case .secondFactor: .secondFactor
+            case .botSettings:
+                Guard(ifLost: .opensNothing) { try $0.decoded(BotSettings.self)?.follow() }
+            case .account:
+                Guard(ifLost: .denied { try $0.closeAccount() }) {
+                    try $0.decoded(absent: Account())?.follow()
+                }
+            case .deletion: Guard(ifLost: .rebuilt) { try $0.keepDeleted() }
+            case .head: Guard(ifLost: .rebuilt) { try $0.decoded(HeadRow.self)?.follow() }
+            case .groupProfile:
+                Guard(ifLost: .opensNothing) { try $0.decoded(GroupProfile.self)?.follow() }
+            case .retention:
+                Guard(ifLost: .rebuilt) { try $0.decoded(absent: RetentionRow())?.follow() }
+            case .membership: Guard(ifLost: .rebuilt) { try $0.followMember() }
+            case .relation: Guard(absence: .closes, ifLost: .rebuilt) { try $0.followRelation() }
+            // The guard of the head takes these along if the older conversation is plain.
+            case .keyEpoch, .wrappedKeys: Guard(ifLost: .opensNothing) { _ in }
+            // What these two say about erased messages goes into ``Erasures``.
+            case .entry: Guard(ifLost: .rebuilt) { try $0.keepEdit() }
+            case .droppedEntries: Guard(ifLost: .rebuilt) { _ in }
+            case .retiredBlob: Guard(ifLost: .opensNothing) { try $0.keepRetired() }
             }
-        case .password: Guard(ifLost: .opensNothing) { try $0.keepPassword() }
-        case .identities:
-            Guard(ifLost: .opensNothing) { try $0.decoded(absent: IdentitiesRow())?.follow() }
-        case .secondFactor: .secondFactor
-        case .botSettings:
-            Guard(ifLost: .opensNothing) { try $0.decoded(BotSettings.self)?.follow() }
-        case .account:
-            Guard(ifLost: .denied { try $0.closeAccount() }) {
-                try $0.decoded(absent: Account())?.follow()
-            }
-        case .deletion: Guard(ifLost: .rebuilt) { try $0.keepDeleted() }
-        case .head: Guard(ifLost: .rebuilt) { try $0.decoded(HeadRow.self)?.follow() }
-        case .groupProfile:
-            Guard(ifLost: .opensNothing) { try $0.decoded(GroupProfile.self)?.follow() }
-        case .retention:
-            Guard(ifLost: .rebuilt) { try $0.decoded(absent: RetentionRow())?.follow() }
-        case .membership: Guard(ifLost: .rebuilt) { try $0.followMember() }
-        case .relation: Guard(absence: .closes, ifLost: .rebuilt) { try $0.followRelation() }
-        // The guard of the head takes these along if the older conversation is plain.
-        case .keyEpoch, .wrappedKeys: Guard(ifLost: .opensNothing) { _ in }
-        // What these two say about erased messages goes into ``Erasures``.
-        case .entry: Guard(ifLost: .rebuilt) { try $0.keepEdit() }
-        case .droppedEntries: Guard(ifLost: .rebuilt) { _ in }
-        case .retiredBlob: Guard(ifLost: .opensNothing) { try $0.keepRetired() }
         }
     }
 }

@@ -1,16 +1,5 @@
 /// What becomes of a kind of row when a restore, a rollback or a repair goes back to older rows.
 enum RestoreRule: Equatable {
-    /// The kinds of rows that decide who may do or read something, or what is erased. Each has a
-    /// ``Guard``. They are followed in this order, so that each finds what it builds on.
-    enum Closure: CaseIterable {
-        case clusterKey, needForInvitation, needForSecondFactor, membersMayInvite, defaultGroup
-        case invitation, report, retentionPolicy, retentionDelay
-        case profile, device, subscriptions, password, identities, secondFactor, botSettings
-        case account
-        case deletion, head, groupProfile, retention, membership, relation
-        case keyEpoch, wrappedKeys, entry, droppedEntries, retiredBlob
-    }
-
     /// No field decides about access or erasure: the row is content, or follows from other rows.
     /// The older row stands. If it is lost, a repair makes it anew or does without it.
     case older
