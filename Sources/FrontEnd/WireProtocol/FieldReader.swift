@@ -113,6 +113,10 @@ enum FieldReader {
             let fault = JSONMembers.fault(in: bytes) {
                 (try? WireCodec.parse(type, $0, .json)) != nil
             }
+            // The parser reports a missing name of a member as a bad string.
+            if fault == nil, case .malformedString? = error as? JSONDecodingError {
+                throw ServiceError.invalid(what, "is not valid JSON")
+            }
             throw ServiceError.invalid(fault ?? what, problem(error))
         }
     }
