@@ -9,7 +9,7 @@ extension MessageChange {
         case .send(let content) where content.isInThread: 4
         case .send(let content), .edit(_, let content): content.isEncrypted ? 3 : 1
         case .erase: 1
-        case .annotate: 2
+        case .annotate(_, .reaction), .annotate(_, .pin): 2
         }
     }
 }
