@@ -122,7 +122,8 @@ import Testing
             .mark(conversation: group, user: users[3], delivered: 1, read: 1),
             .conversation(.setTitle(conversation: group, by: users[3], title: "mine")),
             .conversation(
-                .changeMembers(conversation: group, by: users[3], users: [users[3]], role: .member)),
+                .changeMembers(
+                    conversation: group, by: users[3], users: [users[3]], role: .member)),
             .conversation(.createDirect(conversation: group, by: users[3], peer: users[0])),
             .message(in: Make.conversation(77), peer: nil, by: author(0, 9), .send(content)),
         ]

@@ -193,6 +193,6 @@ import Testing
         // The user's own list has heard of none of the groups.
         try run(.people(.account(user, .delete(erasesMessages: false))))
         let (chores, isPartial) = try ask { (try $0.chores.chores(of: user), $0.hasMetSilence) }
-        #expect(isPartial && chores.map(\.slot) == others.map(\.slot))
+        #expect(isPartial && chores.map(\.terms.partitions.first) == others.map(\.slot))
     }
 }

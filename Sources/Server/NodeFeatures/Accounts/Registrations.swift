@@ -176,7 +176,8 @@ package final class Registrations: Feature {
         let commands: [Command] = [
             .people(.account(user, .takeOver(credential: passwords.credential(request.password)))),
             .user(
-                .openDevice(user: user, device: device, name: limits.shownName(request.deviceName))),
+                .openDevice(
+                    user: user, device: device, name: limits.shownName(request.deviceName))),
             .user(.updateProfile(user: user, change: ProfileChange(displayName: name))),
         ]
         shards.propose(inTurn: commands, orRefuse: answer) { [self] in

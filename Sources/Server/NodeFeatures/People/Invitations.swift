@@ -106,7 +106,7 @@ package struct Invitations: Feature {
         shards.read(.all, for: .network(call.network), answer) { queries in
             var view = try queries.admission.validInvitation(call.input, nowMs: nowMs).or(
                 .invitationOver)
-            view.group = try view.invitation.terms.conversation.map(queries.preview)
+            view.group = try view.invitation.terms.conversation.map(queries.admission.preview)
             return view
         }
     }

@@ -6,7 +6,7 @@ import WireProtocol
 struct AdminErasure: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "erasure",
-        abstract: "Check that erased content has left the disks of all nodes, or hasten that.",
+        abstract: "Check that erased content has left all disks, or remove it now.",
         discussion: """
             Examples:
               magpie admin erasure verify "a few words of the message"

@@ -27,7 +27,7 @@ extension Diary {
             }
             let expired = world.marks.count(.expired)
             checker.saw(log, innerMs: innerMs, in: "node \(member.number)")
-            if OldRules(try rows.cluster.cluster.level(of: UInt16(shard))).hasOneTime { return log }
+            if OldRules(try rows.cluster.level(of: UInt16(shard))).hasOneTime { return log }
             check(innerMs, of: shard, on: member)
             if world.marks.count(.expired) > expired, try rows.stampMs(of: UInt16(shard)) != innerMs
             {
