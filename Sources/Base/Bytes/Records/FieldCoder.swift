@@ -77,14 +77,15 @@ package struct FieldCoder {
         shown: (Value) -> RowField?
     ) throws(DecodeError) {
         try field(&value, as: form)
-        show([name: shown(value)])
+        if task == .show { self.shown = self.shown.adding([name: shown(value)]) }
     }
 
     /// A field that dumps show as it is.
     package mutating func field<Value: Portable & FieldConvertible>(
         _ name: String, _ value: inout Value, as form: FieldForm<Value>? = nil
     ) throws(DecodeError) {
-        try field(name, &value, as: form, shown: \.asField)
+        // A key path with a generic root would be built anew at each call.
+        try field(name, &value, as: form) { $0.asField }
     }
 
     /// A field that dumps show unless it is nil.

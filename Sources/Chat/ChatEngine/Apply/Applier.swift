@@ -69,6 +69,8 @@ final class Applier {
         }
     }
 
+    var takesAllTerms: Bool { level == .newest && splits.splits.isEmpty }
+
     /// Refuses a command that this shard must not take now, whatever its rule says.
     func admit(_ terms: CommandTerms) throws {
         if !splits.splits.isEmpty, let slot = terms.partitions.first {

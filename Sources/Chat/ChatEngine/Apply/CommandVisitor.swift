@@ -10,7 +10,7 @@ import ChatModel
 ///         try visitor.rule(in: .of(user), since: 1, .revocation) {
 ///             try UserRules($0).revokeDevice(user, device)
 ///         }
-struct CommandVisitor {
+struct CommandVisitor: ~Copyable {
     /// Follows the first kind of a command. A later release adds fields under a higher version.
     static let version: UInt8 = 1
 
@@ -46,23 +46,35 @@ struct CommandVisitor {
     /// Where the command applies, the first level that takes it, its effect, and what it does.
     @inline(__always)
     mutating func rule(
-        in partitions: CommandTerms.Partitions, since level: UInt8, _ effect: CommandTerms.Effect,
+        in partitions: @autoclosure () -> CommandTerms.Partitions, since level: UInt8,
+        _ effect: CommandTerms.Effect,
         _ apply: (Applier) throws -> Void
     ) throws {
-        try answeringRule(in: partitions, since: level, effect) {
+        try answeringRule(in: partitions(), since: level, effect) {
             try apply($0)
             return .done
         }
     }
 
     /// The same for a rule that has more to answer than that it is done.
+    @inline(__always)
     mutating func answeringRule(
-        in partitions: CommandTerms.Partitions, since level: UInt8, _ effect: CommandTerms.Effect,
+        in partitions: @autoclosure () -> CommandTerms.Partitions,
+        since level: @autoclosure () -> UInt8, _ effect: @autoclosure () -> CommandTerms.Effect,
         _ apply: (Applier) throws -> CommandResult
     ) throws {
-        (terms.partitions, terms.effect) = (partitions, effect)
-        require(level: level)
-        guard let applier else { return }
+        if writer != nil { return }
+        // Every message comes by here, and most shards can refuse none for its level or its slot.
+        if applier?.takesAllTerms != true {
+            (terms.partitions, terms.effect) = (partitions(), effect())
+            require(level: level())
+        }
+        if let applier { try run(apply, by: applier) }
+    }
+
+    private mutating func run(_ apply: (Applier) throws -> CommandResult, by applier: Applier)
+        throws
+    {
         try applier.admit(terms)
         for bot in bots { applier.programs[bot] = .bot }
         defer { if !bots.isEmpty { applier.programs = [:] } }

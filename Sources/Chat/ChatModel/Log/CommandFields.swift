@@ -197,7 +197,7 @@ package enum CommandResult: Equatable, Portable {
     /// The conversation; `isNew` false when it was there.
     case conversation(ConversationID, isNew: Bool)
     /// Refused; nothing changed.
-    case refused(ServiceError)
+    indirect case refused(ServiceError)
 
     package init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
