@@ -36,7 +36,7 @@ final class Applier {
     /// The programs among the users whom the present command names.
     var programs: [UserID: ProgramKind] = [:]
     /// For bytes that are only hashed.
-    var scratch = ByteWriter(capacity: 512)
+    var scratch: ByteWriter = ByteWriter(capacity: 0)
 
     init(
         rows: RowTransaction, shard: UInt16, limits: Limits, stamp: StampRow,

@@ -1,3 +1,4 @@
+import Bytes
 package import ChatModel
 package import LSMTree
 
@@ -19,6 +20,8 @@ package struct ChatEngine {
     private var lastStamp: StampRow?
     private let stampKey: [UInt8]
     private var buffer: WriteBuffer = WriteBuffer()
+    /// Lent to each batch. It grows to the size of one message at most.
+    private var scratch: ByteWriter = ByteWriter(capacity: 512)
 
     /// An engine that knows rules up to level `newest`, and whose caches hold about
     /// `audienceMembersMax` members and `conversationsMax` conversations.
@@ -65,6 +68,8 @@ package struct ChatEngine {
         if stamp != last { rows.put(.meta, stampKey, stamp) }
         let applier = Applier(
             rows: rows, shard: shard, limits: limits, stamp: stamp, audiences: audiences)
+        swap(&scratch, &applier.scratch)
+        defer { swap(&scratch, &applier.scratch) }
         applier.splits = try splits ?? SplitsRow.read(rows, of: shard)
         (applier.accountSlots, applier.isOnlyCopy) = (accountSlots, isOnlyCopy)
         // Until the batch is through, the engine has no cache: a throw leaves nothing half told.

@@ -75,7 +75,8 @@ extension Switchboard {
         switch event {
         case .entry(let entry, let audience):
             if !audience.bots.isEmpty { workers.bots.note(entry, bots: audience.bots) }
-            if let target = entry.body.target, entry.body.withoutContent != nil {
+            let body = entry.body
+            if let target = body.target, body.withoutContent != nil {
                 let (readers, newcomers) = audience.split(at: target)
                 hub.publish(SharedEvent(.frame(.entry(entry))), to: readers)
                 if !newcomers.isEmpty {
@@ -84,12 +85,12 @@ extension Switchboard {
                 break
             }
             hub.publish(SharedEvent(.frame(.entry(entry))), to: audience.members)
-            if case .membership(let user, let change, _) = entry.body,
+            if case .membership(let user, let change, _) = body,
                 change == .left || change == .removed
             {
                 hub.endWatching(entry.conversation, by: user)
                 recheckWatches(user, audience)
-            } else if case .expiry = entry.body, entry.from != .server {
+            } else if case .expiry = body, entry.from != .server {
                 // The conversation is deleted, so its members may be nobody's contacts now.
                 for user in audience.members { recheckWatches(user, audience) }
             }
