@@ -92,7 +92,8 @@ def test_nothing_is_written_to_keys_that_come_back(
     screens.look(page, "offered-again")
 
     bob.change("POST", IDENTITIES, identity_body(bob.keys, 2))
-    bob.renew(room)
+    # Ann's page may hear of the identity, and begin the next key epoch before Bob does.
+    assert bob.post_epoch(bob.next_epoch(room)).status in {204, 409}
     if not is_accepted:
         answer(page, "Bob's safety number changed.")
     expect(message(page, "Not for the thief")).to_be_visible()
