@@ -11,10 +11,7 @@ extension Episode {
     func setRestriction(_ isOn: Bool, on member: SimulatedMember, done: @escaping Script.Done) {
         world.call(member, timeoutMs: 10_000) { [self] node, answer in
             ask(node, toRestrict: isOn, answer: answer)
-        } done: { [world] (outcome: SimulatedWorld.Outcome<Completion>) in
-            if case .answer(.failure(.olderNodes)) = outcome {
-                world.marks.reach(.restrictionEarly)
-            }
+        } done: { (outcome: SimulatedWorld.Outcome<Completion>) in
             done(outcome.value == .done)
         }
     }

@@ -74,7 +74,6 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case passwordReplaced = "a new password signed a device out"
     case socketOutlivedDevice = "a signed-out device used a socket on a lagging node"
     case relaySocketOutlivedDevice = "a signed-out device used a socket on a lagging relay"
-    case restrictionEarly = "a block or the closing of an account had to wait for an upgrade"
     case uploadResumed = "an upload went on after its node had restarted"
     case fileFromPeer = "a node served a file that it lacked"
     case fileForwarded = "a file was forwarded while its first message was erased"
