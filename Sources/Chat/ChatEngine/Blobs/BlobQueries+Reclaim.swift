@@ -37,7 +37,7 @@ extension BlobQueries {
         try chat.prefetch(chat.dataShards, time)
         #if PlantedBugs
             if PlantedBug.reclaimOnSilence.isOn {
-                let known = try dataShards.map { shard in try unlessSilent { try time(shard) } }
+                let known = try chat.dataShards.map { id in try chat.unlessSilent { try time(id) } }
                 return known.map { $0 ?? known.compactMap(\.self).max() ?? 0 }
             }
         #endif
