@@ -77,7 +77,7 @@ package struct FieldCoder {
         shown: (Value) -> RowField?
     ) throws(DecodeError) {
         try field(&value, as: form)
-        if task == .show { self.shown = self.shown.adding([name: shown(value)]) }
+        show([name: shown(value)])
     }
 
     /// A field that dumps show as it is.
