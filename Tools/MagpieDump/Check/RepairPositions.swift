@@ -95,8 +95,7 @@ struct RepairPositions {
 
     /// The position that a log implies: a header says what the tables have, and what it no longer
     /// holds was released because they have it. The chain of hashes is lost.
-    private static func position(_ shard: GroupID, _ logs: [GroupID: LogCoverage]) -> ShardPosition?
-    {
+    static func position(_ shard: GroupID, _ logs: [GroupID: LogCoverage]) -> ShardPosition? {
         guard let log = logs[shard], log.replica != 0 else { return nil }
         // No header names a child before the next segment begins. It has its parent's voters.
         let family = logs.sorted { $0.key < $1.key }.map(\.value).filter {
