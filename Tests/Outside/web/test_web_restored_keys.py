@@ -92,8 +92,12 @@ def test_nothing_is_written_to_keys_that_come_back(
     screens.look(page, "offered-again")
 
     bob.change("POST", IDENTITIES, identity_body(bob.keys, 2))
-    # Ann's page may hear of the identity, and begin the next key epoch before Bob does.
-    assert bob.post_epoch(bob.next_epoch(room)).status in {204, 409}
+    renewal = bob.post_epoch(bob.next_epoch(room))
+    if renewal.status != 204:
+        # Ann has accepted this identity before, so her page may begin the key epoch first.
+        assert is_accepted, renewal
+        assert renewal.json()["code"] == "stale_key_epoch", renewal
+        assert bob.key_epochs(room)[-1][0].signer == garden.ann.id
     if not is_accepted:
         answer(page, "Bob's safety number changed.")
     expect(message(page, "Not for the thief")).to_be_visible()
