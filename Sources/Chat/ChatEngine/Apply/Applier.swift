@@ -69,6 +69,7 @@ final class Applier {
         }
     }
 
+    /// Whether ``admit(_:)`` takes every level and slot, so that neither need be worked out.
     var takesAllTerms: Bool { level == .newest && splits.splits.isEmpty }
 
     /// Refuses a command that this shard must not take now, whatever its rule says.

@@ -64,7 +64,7 @@ struct CommandVisitor: ~Copyable {
         _ apply: (Applier) throws -> CommandResult
     ) throws {
         if writer != nil { return }
-        // Every message comes by here, and most shards can refuse none for its level or its slot.
+        // This is on the path of every message, whose slot and level take time to work out.
         if applier?.takesAllTerms != true {
             (terms.partitions, terms.effect) = (partitions(), effect())
             require(level: level())

@@ -196,7 +196,7 @@ package enum CommandResult: Equatable, Portable {
     case sent(Sent)
     /// The conversation; `isNew` false when it was there.
     case conversation(ConversationID, isNew: Bool)
-    /// Refused; nothing changed.
+    /// The error is boxed, so that the other results are cheap to copy.
     indirect case refused(ServiceError)
 
     package init(from reader: inout ByteReader) throws(DecodeError) {
