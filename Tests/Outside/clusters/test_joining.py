@@ -11,11 +11,12 @@ import ssl
 import struct
 import subprocess
 import time
+from contextlib import ExitStack
 
 import pytest
 from joiners import invite
 from keeping import Chat, admin, await_log, back_up, files_in, grep, magpie
-from machine import Machine
+from machine import Machine, own_network
 from people import Site
 from servers import free_port, wait_until
 from zones import meanwhile, send
@@ -36,23 +37,21 @@ def network(own_folder):
     """Three machines with the package, each with one address in a network of their own."""
     if os.geteuid() != 0:
         pytest.skip("only root can connect this process to other network namespaces")
-    bridge, prefix = f"join{os.getpid()}", f"198.18.{os.getpid() % 250}"
-    machines = []
+    prefix, machines = "198.18.0", []
 
     def ip(line, inside=None):
         enter = ["nsenter", f"--target={inside.process.pid}", "--net"] if inside else []
         subprocess.run([*enter, "ip", *line.split()], check=True)
 
-    ip(f"link add {bridge} up type bridge")
-    try:
-        ip(f"address add {prefix}.254/24 dev {bridge}")
+    with own_network(), ExitStack() as stack:
+        ip("link add switch up type bridge")
+        ip(f"address add {prefix}.254/24 dev switch")
         for number in (1, 2, 3):
             machine = Machine(own_folder / f"machine-{number}")
             machines.append(machine)
-            wire = f"{bridge}-{number}"
-            ip(
-                f"link add {wire} up master {bridge} type veth peer eth0 netns {machine.process.pid}"
-            )
+            stack.callback(machine.stop)
+            pid = machine.process.pid
+            ip(f"link add wire{number} up master switch type veth peer eth0 netns {pid}")
             ip(f"address add {prefix}.{number}/24 dev eth0", machine)
             ip("link set eth0 up", machine)
             machine.site = Site(f"http://{prefix}.{number}:8080")
@@ -61,10 +60,6 @@ def network(own_folder):
             os.chown(machine.folder / "var/lib/magpie", 987, 987)
             machine.settings.write_text("data: /var/lib/magpie\nregistration: invite\nmemory: 64\n")
         yield machines
-    finally:
-        for machine in machines:
-            machine.stop()
-        ip(f"link delete {bridge}")
 
 
 def test_four_commands_make_three_nodes_of_a_busy_server(network):

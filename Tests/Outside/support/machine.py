@@ -1,7 +1,10 @@
 """A machine for `magpie setup`: namespaces with an /etc, a network and processes of their own."""
 
+import ctypes
 import os
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from keeping import Word
@@ -27,6 +30,24 @@ echo up
 sleep infinity
 exit
 """
+CLONE_NEWNET = 0x40000000
+
+
+@contextmanager
+def own_network() -> Iterator[None]:
+    """Moves this thread, and all that it starts, into an empty network. Needs root.
+
+    When an interface or an address of its network changes, Chromium ends the requests under way.
+    So a test that adds some must not share a network with the browsers of other tests.
+    """
+    libc = ctypes.CDLL(None, use_errno=True)
+    with open("/proc/thread-self/ns/net", "rb") as shared:
+        assert libc.unshare(CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
+        try:
+            subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+            yield
+        finally:
+            assert libc.setns(shared.fileno(), CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
 
 
 class Machine(Program):
