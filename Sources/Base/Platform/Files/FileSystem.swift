@@ -38,6 +38,8 @@ package protocol FileSystem: Sendable {
     /// Takes an exclusive lock that lasts until the lock is released or the process ends; the
     /// file holds `note` (who holds it). Fails with `.locked(holder)` when somebody else has it.
     func lock(_ path: String, note: String) throws(DiskError) -> any DirectoryLock
+    /// Takes that lock together with other readers, and changes no file. Nil if there is no file.
+    func lockForReading(_ path: String) throws(DiskError) -> (any DirectoryLock)?
     /// Bytes free for this user on the volume of `path`.
     func freeBytes(_ path: String) throws(DiskError) -> UInt64
 
@@ -132,6 +134,11 @@ extension FileSystem {
 
     /// Memory is no device.
     package var deviceReadsOfThread: Int { 0 }
+
+    /// Locks in memory have no file, and no readers that share them.
+    package func lockForReading(_ path: String) throws(DiskError) -> (any DirectoryLock)? {
+        try lock(path, note: "a reader")
+    }
 
     /// Memory needs no time.
     package func waitForDevice() {}

@@ -168,6 +168,11 @@ package struct LinuxFileSystem: FileSystem {
         return try LinuxLock.take(path, note: note)
     }
 
+    /// By a shared flock.
+    package func lockForReading(_ path: String) throws(DiskError) -> (any DirectoryLock)? {
+        try exists(path) ? LinuxLock.take(path, note: nil) : nil
+    }
+
     /// By statvfs, without what is reserved for root.
     package func freeBytes(_ path: String) throws(DiskError) -> UInt64 {
         var status = statvfs()

@@ -12,9 +12,10 @@ final class LinuxLock: DirectoryLock {
 
     deinit { release() }
 
-    static func take(_ path: String, note: String) throws(DiskError) -> LinuxLock {
+    /// Without a note, the lock is shared, and its file is only read.
+    static func take(_ path: String, note: String?) throws(DiskError) -> LinuxLock {
         let descriptor = try LinuxCall.retrying("open", path) {
-            Glibc.open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+            Glibc.open(path, (note == nil ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC, 0o600)
         }
         do {
             try hold(descriptor, path, note)
@@ -26,14 +27,15 @@ final class LinuxLock: DirectoryLock {
     }
 
     private static func hold(
-        _ descriptor: Int32, _ path: String, _ note: String
+        _ descriptor: Int32, _ path: String, _ note: String?
     ) throws(DiskError) {
-        while flock(descriptor, LOCK_EX | LOCK_NB) != 0 {
+        while flock(descriptor, (note == nil ? LOCK_SH : LOCK_EX) | LOCK_NB) != 0 {
             let code = errno
             if code == EINTR { continue }
             if code != EWOULDBLOCK { throw DiskError(.init(errno: code), "flock", path) }
             throw DiskError(.locked(holder: holder(descriptor)), "flock", path)
         }
+        guard let note else { return }
         let text = [UInt8]("\(note), process \(getpid()) on \(hostName())\n".utf8)
         try LinuxCall.checking("ftruncate", path) { ftruncate(descriptor, 0) }
         let written = try LinuxCall.retrying("pwrite", path) {
@@ -61,6 +63,7 @@ final class LinuxLock: DirectoryLock {
 
     func release() {
         guard let held = descriptor.withLock({ $0.take() }) else { return }
+        // A reader's descriptor cannot write, so the file stays as it is.
         _ = ftruncate(held, 0)
         Glibc.close(held)
     }
