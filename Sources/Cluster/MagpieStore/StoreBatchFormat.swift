@@ -3,6 +3,16 @@ package import LSMTree
 
 /// A batch of rows as a command in the log. Layout: docs/formats/store-batch.md.
 package enum StoreBatchFormat {
+    /// One change of a command, as bytes that live only during a visit.
+    struct Change {
+        let kind: WriteBatch.Kind
+        let keyspace: Keyspace
+        /// The key, or the lower bound of a range.
+        let key: UnsafeRawBufferPointer
+        /// The value, or the upper bound of a range.
+        let value: UnsafeRawBufferPointer
+    }
+
     /// No command of the chat begins with this byte.
     package static let version: UInt8 = 0x81
 
@@ -19,6 +29,25 @@ package enum StoreBatchFormat {
         _ command: UnsafeRawBufferPointer, keyspaces: [Keyspace] = [.store],
         into rows: inout WriteBatch
     ) throws(DecodeError) {
+        try visit(command, keyspaces: keyspaces) { change in
+            switch change.kind {
+            case .delete: rows.delete(change.keyspace, key: change.key)
+            case .put: rows.put(change.keyspace, key: change.key, value: change.value)
+            case .rangeDelete: rows.deleteRange(change.keyspace, from: change.key, to: change.value)
+            }
+        }
+    }
+
+    /// Visits the changes of a command that a ``Store/Batch`` of this process has made.
+    static func visit(own command: [UInt8], _ body: (Change) -> Void) {
+        let isValid = command.withUnsafeBytes { (try? visit($0, keyspaces: [.store], body)) != nil }
+        precondition(isValid, "a store with transactions takes only batches")
+    }
+
+    @inline(__always)
+    private static func visit(
+        _ command: UnsafeRawBufferPointer, keyspaces: [Keyspace], _ body: (Change) -> Void
+    ) throws(DecodeError) {
         var reader = ByteReader(command)
         guard try reader.readByte() == version else {
             throw .invalid(offset: 0, what: "version of a batch")
@@ -30,15 +59,12 @@ package enum StoreBatchFormat {
                 throw .invalid(offset: reader.offset - 2, what: "kind or keyspace of a row")
             }
             let key = try reader.readRaw(reader.readCount(max: TreeOptions.keyBytesMax))
-            switch kind {
-            case .delete: rows.delete(keyspace, key: key)
-            case .put:
-                let value = try reader.readRaw(reader.readCount(max: TreeOptions.valueBytesMax))
-                rows.put(keyspace, key: key, value: value)
-            case .rangeDelete:
-                let upper = try reader.readRaw(reader.readCount(max: TreeOptions.keyBytesMax))
-                rows.deleteRange(keyspace, from: key, to: upper)
+            var value = UnsafeRawBufferPointer(start: nil, count: 0)
+            if kind != .delete {
+                let limit = kind == .put ? TreeOptions.valueBytesMax : TreeOptions.keyBytesMax
+                value = try reader.readRaw(reader.readCount(max: limit))
             }
+            body(Change(kind: kind, keyspace: keyspace, key: key, value: value))
         }
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 public import FoundationEssentials
 import Platform
 import ShardStore
@@ -17,6 +18,12 @@ public struct StoreError: LocalizedError, CustomStringConvertible {
         public static let locked: Code = Code(description: "locked")
         /// The directory holds something else, such as the data of a server.
         public static let wrongDirectory: Code = Code(description: "wrongDirectory")
+        /// There is no store in the directory, and the mode does not create one.
+        public static let notFound: Code = Code(description: "notFound")
+        /// The store was opened for reading only.
+        public static let readOnly: Code = Code(description: "readOnly")
+        /// A condition of a batch does not hold. ``StoreError/key`` says which.
+        public static let conditionFailed: Code = Code(description: "conditionFailed")
         /// A key, a value or a batch exceeds its limit.
         public static let tooLarge: Code = Code(description: "tooLarge")
         /// The store was closed.
@@ -29,6 +36,8 @@ public struct StoreError: LocalizedError, CustomStringConvertible {
     public let code: Code
     /// A message that names the file or the limit, and the remedy.
     public let description: String
+    /// The key of the first condition that failed, if the code is ``Code/conditionFailed``.
+    public private(set) var key: [UInt8]?
     /// The same message, for `localizedDescription`.
     public var errorDescription: String? { description }
 
@@ -40,6 +49,18 @@ public struct StoreError: LocalizedError, CustomStringConvertible {
 
 extension StoreError {
     static let closed: StoreError = StoreError(.closed, "the store is closed")
+    static let readOnly: StoreError = StoreError(
+        .readOnly, "the store is open for reading only: open it in another mode to change it")
+
+    init(failed key: [UInt8], wanted: [UInt8]?, found: [UInt8]?) {
+        let isText = key.allSatisfy { (0x20..<0x7F).contains($0) }
+        let name = isText ? "'\(String(decoding: key, as: UTF8.self))'" : "0x\(Hex.encode(key))"
+        let finding = found == nil ? "is absent" : wanted == nil ? "exists" : "has another value"
+        self.init(
+            .conditionFailed,
+            "the key \(name) \(finding), so nothing was written: read it, and try again")
+        self.key = key
+    }
 
     static func damaged(_ finding: String) -> StoreError {
         StoreError(

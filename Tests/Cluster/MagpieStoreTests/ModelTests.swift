@@ -5,26 +5,13 @@ import TestSupport
 import Testing
 
 @Suite struct ModelTests {
-    private struct Dice {
-        var generator: SplitMix64
-
-        mutating func below(_ limit: UInt64) -> Int { Int(generator.next() % limit) }
-        mutating func key() -> [UInt8] {
-            (0..<below(4)).map { _ in [0, 1, 97, 254, 255][below(5)] }
-        }
-        mutating func value() -> [UInt8] { (0..<below(80)).map { _ in UInt8(below(256)) } }
-    }
-
-    private func isInside(_ key: [UInt8], _ lower: [UInt8], _ upper: [UInt8]?) -> Bool {
-        !key.lexicographicallyPrecedes(lower) && upper.map(key.lexicographicallyPrecedes) != false
-    }
-
     private func batch(changing model: inout Rows, _ dice: inout Dice) -> Store.Batch {
         var batch = Store.Batch()
         for _ in 0..<dice.below(6) {
             let (key, upper, value) = (dice.key(), dice.key(), dice.value())
             switch dice.below(30) {
             case 0:
+                let upper = upper.count == 3 ? nil : upper
                 batch.deleteRange(from: key, to: upper)
                 model = model.filter { !isInside($0.key, key, upper) }
             case 1...6:
@@ -38,7 +25,8 @@ import Testing
         return batch
     }
 
-    private func compare(_ snapshot: Store.Snapshot, _ model: Rows, _ dice: inout Dice) throws {
+    private func compare(_ snapshot: some Store.Readable, _ model: Rows, _ dice: inout Dice) throws
+    {
         let (lower, upper) = (dice.key(), dice.below(3) == 0 ? nil : dice.key())
         let isReversed = dice.below(2) == 0
         let sorted = model.sorted { $0.key.lexicographicallyPrecedes($1.key) != isReversed }.map {
@@ -49,6 +37,65 @@ import Testing
         let prefixed = try snapshot.rows(prefix: lower, reversed: isReversed).rest()
         try #require(prefixed.map { [$0, $1] } == sorted.filter { $0[0].starts(with: lower) })
         try #require(try snapshot.get(lower) == model[lower])
+        try wander(
+            snapshot.rows(from: lower, to: upper, reversed: isReversed), isReversed,
+            sorted.filter { isInside($0[0], lower, upper) }, &dice)
+    }
+
+    /// The model's cursor stands on row n at place 2n + 1, and between rows at even places.
+    private func wander(
+        _ cursor: Store.Cursor, _ isReversed: Bool, _ rows: [[[UInt8]]], _ dice: inout Dice
+    ) throws {
+        var place = 0
+        for _ in 0..<12 {
+            let row: (key: [UInt8], value: [UInt8])?
+            switch dice.below(5) {
+            case 0:
+                let key = dice.key()
+                try cursor.seek(to: key)
+                place =
+                    2
+                    * rows.count {
+                        $0[0] != key && $0[0].lexicographicallyPrecedes(key) != isReversed
+                    }
+                continue
+            case 1, 2:
+                (row, place) = (try cursor.next(), min(place + 1 + place % 2, 2 * rows.count))
+            default: (row, place) = (try cursor.previous(), max(place - 1 - place % 2, 0))
+            }
+            try #require(row.map { [$0, $1] } == (place % 2 == 1 ? rows[place / 2] : nil))
+        }
+    }
+
+    @Test(
+        "A transaction reads its own changes over those of the store", arguments: Long.seeds(1, 3))
+    func ownChanges(seed: UInt64) throws {
+        var dice = Dice(generator: SplitMix64(seed: seed))
+        let store = try Store.tiny(SimulatedFileSystem(seed: seed))
+        var model = Rows()
+        for _ in 0..<60 {
+            // The transaction finds this batch still under way, or already in the tree.
+            try store.committer.submit(batch(changing: &model, &dice).encoded())
+            try store.transaction { rows in
+                for _ in 0..<8 {
+                    try compare(rows, model, &dice)
+                    let (key, upper, value) = (dice.key(), dice.key(), dice.value())
+                    switch dice.below(20) {
+                    case 0:
+                        let upper = upper.count == 3 ? nil : upper
+                        rows.deleteRange(from: key, to: upper)
+                        model = model.filter { !isInside($0.key, key, upper) }
+                    case 1...4:
+                        rows.delete(key)
+                        model[key] = nil
+                    default:
+                        rows.put(key, value: value)
+                        model[key] = value
+                    }
+                }
+            }
+            try compare(store, model, &dice)
+        }
     }
 
     @Test(

@@ -1,6 +1,8 @@
+import Bytes
 import Foundation
 import LSMTree
 import MagpieStore
+import Platform
 import RecordLog
 import Replication
 import ShardStore
@@ -20,18 +22,28 @@ func code(saying words: String, _ body: () throws -> Any?) -> StoreError.Code? {
     }
 }
 
-extension Store {
-    /// A store so small that a few writes cause flushes, compactions and new segments.
-    static func tiny(_ disk: SimulatedFileSystem, _ path: String = "/store") throws -> Store {
+extension StoreSetup {
+    /// So small that a few writes cause flushes, compactions and new segments.
+    static var tiny: StoreSetup {
         var setup = StoreSetup(memoryBudget: 0)
         setup.options.tree.sizeForNode(memtableBytes: 4000)
         setup.options.tree.blockBytes = 256
         setup.options.tree.tableBytes = 1000
         setup.options.replication.log = SegmentLogOptions(segmentBytes: 8192)
-        return try Store(directory: path, setup: setup, files: disk)
+        return setup
     }
+}
 
-    func all() throws -> Rows { Rows(uniqueKeysWithValues: try snapshot().rows().rest()) }
+extension Store {
+    static func tiny(_ disk: SimulatedFileSystem, _ path: String = "/store", mode: Mode = .create)
+        throws -> Store
+    {
+        try Store(directory: path, mode: mode, setup: .tiny, files: disk)
+    }
+}
+
+extension Store.Readable {
+    func all() throws -> Rows { Rows(uniqueKeysWithValues: try rows().rest()) }
 }
 
 extension Store.Cursor {
@@ -41,3 +53,36 @@ extension Store.Cursor {
         return rows
     }
 }
+
+struct Dice {
+    var generator: SplitMix64
+
+    mutating func below(_ limit: UInt64) -> Int { Int(generator.next() % limit) }
+    mutating func key() -> [UInt8] { (0..<below(4)).map { _ in [0, 1, 97, 254, 255][below(5)] } }
+    mutating func value() -> [UInt8] { (0..<below(80)).map { _ in UInt8(below(256)) } }
+}
+
+func isInside(_ key: [UInt8], _ lower: [UInt8], _ upper: [UInt8]?) -> Bool {
+    !key.lexicographicallyPrecedes(lower) && upper.map(key.lexicographicallyPrecedes) != false
+}
+
+func number(_ bytes: [UInt8]?) -> Int { Int(String(decoding: bytes ?? [], as: UTF8.self)) ?? 0 }
+
+/// Holds up the syncs of a store's log until it is opened.
+final class SyncGate: Sendable {
+    private let (reached, opened) = (Latch(), Latch())
+
+    init(_ disk: SimulatedFileSystem) {
+        disk.onOperation { [reached, opened] event in
+            guard event.operation == .sync, event.path.hasSuffix(".log") else { return }
+            reached.countDown()
+            opened.wait()
+        }
+    }
+
+    func waitForSync() async throws { try await Blocking.run { [reached] in reached.wait() } }
+    func open() { opened.countDown() }
+}
+
+/// Suspends until a latch is open.
+func opening(of latch: Latch) async throws { try await Blocking.run { latch.wait() } }

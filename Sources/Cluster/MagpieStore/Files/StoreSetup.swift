@@ -1,6 +1,8 @@
 package import ClusterModel
 package import LSMTree
+import Platform
 import RaftCore
+import RecordLog
 import Replication
 package import ShardStore
 
@@ -35,21 +37,58 @@ package struct StoreSetup: Sendable {
         tree.blockBytes = Self.blockBytes
         // Each table keeps a file open, and a program may usually have 1,024.
         tree.tablesMax = 400
+        tree.opensDespiteDamage = true
         self.init(options: ShardStoreOptions(tree: tree))
         options.sizeLogForNode()
+    }
+
+    /// Reads the files of a store without changing any.
+    func reader(_ path: String, _ files: any FileSystem, hasLog: Bool) -> StoreReader {
+        var options = options
+        options.replication.log.mayBeNew = !hasLog
+        return StoreReader(
+            fileSystem: files, directory: path, scheduler: ThreadScheduler(), options: options,
+            shards: [Committer.placement], isCheckpoint: !hasLog)
     }
 
     /// Throws unless the store can open without losing a row.
     func accept(_ found: RecoveredStore) throws {
         try found.requireNoNewerTables {
             var count: UInt64 = 0
-            for entry in found.log.entries.values.joined() where entry.kind == .command {
-                var rows = WriteBatch()
-                try CommandBatch(decoding: entry.payload).commands.visit { try decode($0, &rows) }
-                count += UInt64(rows.count)
-            }
+            try replay(found) { count += UInt64($0.count) }
             return count
         }
+        for number in found.lostTables.sorted() {
+            notice("table \(number) is damaged, so its rows are taken from the log")
+        }
+    }
+
+    /// The tree of a read-only store, with the log's rows in its memtable.
+    func readTree(in directory: StoreDirectory) throws -> Tree {
+        let found = try reader(directory.path, directory.files, hasLog: directory.hasLog).read()
+        do {
+            try accept(found)
+            try replay(found, found.tree.apply)
+        } catch {
+            found.tree.close()
+            throw error
+        }
+        for table in found.tree.statistics.quarantined {
+            notice(StoreError(table.corruption).description)
+        }
+        return found.tree
+    }
+
+    /// The rows that an entry of the log writes.
+    func rows(of entry: Entry) throws -> WriteBatch {
+        var rows = WriteBatch()
+        guard entry.kind == .command else { return rows }
+        try CommandBatch(decoding: entry.payload).commands.visit { try decode($0, &rows) }
+        return rows
+    }
+
+    private func replay(_ found: RecoveredStore, _ visit: (WriteBatch) -> Void) throws {
+        for entry in found.log.entries.values.joined() { visit(try rows(of: entry)) }
     }
 }
 

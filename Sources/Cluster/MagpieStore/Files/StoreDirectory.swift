@@ -13,16 +13,16 @@ struct StoreDirectory: Sendable {
 
     let path: String
     let files: any FileSystem
-    private let lock: any DirectoryLock
+    private let lock: (any DirectoryLock)?
     private let stage: Stage
 
     var hasLog: Bool { stage == .used }
 
     /// Locks a store's directory, or claims an empty one. Any other directory stays untouched.
-    init(_ path: String, _ files: any FileSystem) throws(StoreError) {
+    init(_ path: String, _ files: any FileSystem, mode: Store.Mode) throws(StoreError) {
         self.path = path
         self.files = files
-        let lock = try StoreError.translating {
+        let lock = try StoreError.translating { () -> (any DirectoryLock)? in
             let names = try Self.names(in: path, files)
             if names.contains("SUPERBLOCK") {
                 throw StoreError(
@@ -35,14 +35,21 @@ struct StoreDirectory: Sendable {
                     "\(path) holds '\(other)' but no file STORE: choose another directory, or, "
                         + "if this was a store, run magpie-dump db repair")
             }
+            if names.isEmpty, mode != .create {
+                throw StoreError(
+                    .notFound, "there is no store in \(path): check the path, or create one")
+            }
+            if mode == .readOnly { return try files.lockForReading(path + "/LOCK") }
             return try Self.lock(path, files)
         }
         self.lock = lock
         do {
-            if try !files.exists(path + "/STORE") { try Self.mark(path, as: .new, files) }
+            if mode == .create, try !files.exists(path + "/STORE") {
+                try Self.mark(path, as: .new, files)
+            }
             stage = try Self.stage(of: path, files)
         } catch {
-            lock.release()
+            lock?.release()
             throw StoreError(error)
         }
     }
@@ -80,7 +87,7 @@ struct StoreDirectory: Sendable {
         }
     }
 
-    func unlock() { lock.release() }
+    func unlock() { lock?.release() }
 
     /// Whether the store at `path` must have a log. Throws if `STORE` is damaged.
     static func hasLog(_ path: String, _ files: any FileSystem) throws -> Bool {

@@ -25,14 +25,10 @@ package final class Committer: Sendable {
         }
 
         func apply(_ entry: DecidedBatch) throws {
-            var bytes = 0
             rows.removeAll()
-            try entry.batch.commands.visit { command in
-                bytes += command.count
-                try setup.decode(command, &rows)
-            }
+            try entry.batch.commands.visit { try setup.decode($0, &rows) }
             entry.write(rows, timeMs: setup.timeMs(rows))
-            queue.noteApplied(commands: entry.batch.commands.count, bytes: bytes)
+            queue.noteApplied(commands: entry.batch.commands.count)
         }
     }
 
@@ -42,12 +38,20 @@ package final class Committer: Sendable {
     /// How often a waiting thread looks for a failure or a full disk.
     private static let checkInterval: Duration = .milliseconds(20)
 
+    let queue: CommitQueue = CommitQueue()
+    /// A transaction holds this while it reserves its reads, and a write takes it to wait for that.
+    let turn: Mutex<Void> = Mutex(())
+    /// Here the writes of tasks wait for admission, and their conditions are read.
+    let admissionLane: any Lane
+    /// Here the transactions of tasks run, so that a slow one holds up no other write.
+    let transactionLane: any Lane
     private let scheduler: ThreadScheduler = ThreadScheduler()
-    private let queue: CommitQueue = CommitQueue()
     private let store: ShardStore
     private let path: String
 
     var tree: Tree { store.tree }
+    var logBytes: UInt64 { store.replicator.logSpace.space.bytes }
+    var syncs: UInt64 { store.meters.logTurns }
 
     /// Opens tree and log, and returns when the log has been replayed.
     init(_ directory: StoreDirectory, _ setup: StoreSetup) throws(StoreError) {
@@ -68,6 +72,9 @@ package final class Committer: Sendable {
                     setup.notice(StoreError(error).description)
                 })
         }
+        admissionLane = scheduler.lane("admission")
+        transactionLane = scheduler.lane("transactions")
+        tickLater()
         do {
             var events = ShardStore.Events()
             events.damage = setup.notice
@@ -86,25 +93,54 @@ package final class Committer: Sendable {
 
     /// Returns when a command is durable and visible.
     package func commit(_ command: [UInt8]) throws(StoreError) {
-        var ticket: UInt64?
+        try commit(CommitQueue.Write(command: command))
+    }
+
+    func commit(_ write: CommitQueue.Write) throws(StoreError) {
+        try StoreError.translating {
+            try finish { Staged(ticket: try submit(write) ?? 0, result: .success(())) }
+        }
+    }
+
+    /// Blocks until the outcome of `stage` may be told, and tells it.
+    func finish<Value>(_ stage: () throws -> Staged<Value>) throws -> Value {
+        var staged: Result<Staged<Value>, any Error>?
+        var ticket: UInt64 = 0
         // A lone writer runs the lanes itself, which saves waking three threads.
         scheduler.help {
-            if case .submitted(let number) = try? admit(command) { ticket = number }
+            staged = Result(catching: stage)
+            if case .success(let staged) = staged { ticket = staged.ticket }
         } until: {
-            queue.applied.passed >= ticket ?? 0
+            queue.applied.passed >= ticket
         }
-        if let ticket { return try wait(for: ticket) }
-        try wait(for: submit(command))
+        guard let staged else { preconditionFailure("a helper begins the commit") }
+        try wait(for: ticket)
+        return try staged.get().result.get()
     }
 
     /// Puts a command in line, and returns its ticket. If this throws, the command has no effect.
     @discardableResult
     package func submit(_ command: [UInt8]) throws(StoreError) -> UInt64 {
+        try StoreError.translating { try submit(CommitQueue.Write(command: command)) ?? 0 }
+    }
+
+    /// The same for any write. It returns nil only for that of a transaction that was overtaken.
+    func submit(
+        _ write: CommitQueue.Write, hasTurn: Bool = false,
+        checking checkCancellation: () throws -> Void = {}
+    ) throws -> UInt64? {
         while true {
-            switch try admit(command) {
+            try checkCancellation()
+            switch try admit(write) {
             case .submitted(let ticket): return ticket
-            case .crowded(let ticket): try wait(for: ticket)
+            case .overtaken: return nil
+            case .crowded(let ticket): _ = queue.applied.wait(for: ticket, Self.checkInterval)
             case .stalled: try pauseForTree()
+            case .reserved:
+                precondition(!hasTurn, "only the holder of the turn reserves keys")
+                return try turn.withLock { _ in
+                    try submit(write, hasTurn: true, checking: checkCancellation)
+                }
             }
         }
     }
@@ -124,6 +160,26 @@ package final class Committer: Sendable {
         }
     }
 
+    /// Returns when all rows that are visible now are in durable tables.
+    func flush() throws(StoreError) {
+        while case .failure = try ask({ store.flush(answer: $0) }) { try pauseForTree() }
+    }
+
+    /// Returns when the dead rows of a range have left the disk, unless a snapshot holds them.
+    func compact(_ range: KeyBounds) throws(StoreError) {
+        try flush()
+        tree.requestCompaction(.store, lower: range.lower, upper: range.upper)
+        // Waiting for a quiet tree would last for as long as other threads write.
+        while tree.hasRequests {
+            try checkTree()
+            Blocking.pause(.milliseconds(5))
+        }
+        try ask { answer in tree.afterRemovals { answer(()) } }
+        if tree.isCorrupt(range.lower, range.upper), let table = tree.statistics.quarantined.first {
+            throw StoreError(table.corruption)
+        }
+    }
+
     /// Makes a tree in `directory` with all rows that are visible now.
     func linkTables(into directory: String) throws {
         let wanted = tree.lastSequence
@@ -138,6 +194,7 @@ package final class Committer: Sendable {
 
     func close() {
         queue.close()
+        for lane in [admissionLane, transactionLane] { lane.stop() }
         // Whoever waits for a command that cannot be finished gets that error too.
         try? drain()
         store.stop()
@@ -145,7 +202,7 @@ package final class Committer: Sendable {
         store.close()
     }
 
-    private func admit(_ command: [UInt8]) throws(StoreError) -> CommitQueue.Admission {
+    func admit(_ write: CommitQueue.Write) throws(StoreError) -> CommitQueue.Admission {
         try checkLog()
         if store.isDirectoryGone {
             throw StoreError(
@@ -153,8 +210,19 @@ package final class Committer: Sendable {
                 "\(path) is gone: it was moved or deleted while the store was open. Put it back, "
                     + "or copy the rows of a snapshot into a new store before you close this one")
         }
-        return try queue.admit(bytes: command.count) {
-            store.submit(command, to: Self.shard, waiter: queue)
+        return try queue.admit(write, to: tree) {
+            store.submit(write.command, to: Self.shard, waiter: queue)
+        }
+    }
+
+    /// Once a second, this scrubs the tables, and tells waiting tasks of a full disk.
+    private func tickLater() {
+        admissionLane.submit(after: .seconds(1)) { [weak self] in
+            guard let self else { return }
+            tree.scrub(nowMs: LinuxClock().wallMilliseconds())
+            queue.forgetApplied()
+            do throws(StoreError) { try checkLog() } catch { queue.wakeAll(with: error) }
+            tickLater()
         }
     }
 
@@ -187,10 +255,14 @@ package final class Committer: Sendable {
         }
     }
 
-    /// Gives flushes and compactions a moment to catch up, unless they cannot.
-    private func pauseForTree() throws(StoreError) {
+    private func checkTree() throws(StoreError) {
         try checkLog()
         if let shortage = tree.shortage { throw StoreError(shortage, at: path) }
+    }
+
+    /// Gives flushes and compactions a moment to catch up, unless they cannot.
+    private func pauseForTree() throws(StoreError) {
+        try checkTree()
         if let damage = queue.damage.withLock({ $0 }), tree.isQuiet { throw damage }
         Blocking.pause(.milliseconds(1))
     }

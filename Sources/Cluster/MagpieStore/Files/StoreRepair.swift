@@ -1,4 +1,3 @@
-import ClusterModel
 package import LSMTree
 package import Platform
 import RaftCore
@@ -20,7 +19,7 @@ package struct StoreRepair {
     /// Throws what opening the store would throw, and changes no file.
     package func judge() throws {
         _ = try StoreDirectory.hasLog(path, files)
-        let found = try reader(despiteDamage: false).read()
+        let found = try reader(despiteDamage: true).read()
         defer { found.tree.close() }
         try setup.accept(found)
     }
@@ -28,12 +27,9 @@ package struct StoreRepair {
     /// Reads the files as opening the store does.
     package func reader(despiteDamage: Bool) -> StoreReader {
         let hasLog = (try? StoreDirectory.hasLog(path, files)) ?? false
-        var options = setup.options
-        options.replication.log.mayBeNew = !hasLog
-        options.tree.opensDespiteDamage = despiteDamage
-        return StoreReader(
-            fileSystem: files, directory: path, scheduler: ThreadScheduler(), options: options,
-            shards: [Committer.placement], isCheckpoint: !hasLog)
+        var setup = setup
+        setup.options.tree.opensDespiteDamage = despiteDamage
+        return setup.reader(path, files, hasLog: hasLog)
     }
 
     /// Puts what is left of the log into the tree, which has been resumed, and makes the directory
@@ -44,10 +40,7 @@ package struct StoreRepair {
         var position = positions[0]
         for entry in log.entries(of: position.shard, withDoubtful: withDoubtful) {
             (position.index, position.term) = (entry.index, entry.term)
-            guard entry.kind == .command else { continue }
-            var rows = WriteBatch()
-            try CommandBatch(decoding: entry.payload).commands.visit { try setup.decode($0, &rows) }
-            tree.apply(rows)
+            tree.apply(try setup.rows(of: entry))
             if tree.shouldCut { try tree.cutAndWait(state: CutStateFormat.encode([position])) }
         }
         try tree.cutAndWait(state: CutStateFormat.encode([position]))
