@@ -13,13 +13,14 @@ package enum PageMemory {
         return memory
     }
 
-    /// Reserves addresses whose memory comes in huge pages where the kernel has them, and only once
-    /// it is touched. Nil if the process may not have so many addresses.
-    package static func reserveHuge(_ bytes: Int) -> UnsafeMutableRawPointer? {
+    /// Reserves addresses whose memory comes only once it is touched. Nil if the process may not
+    /// have so many addresses.
+    package static func reserve(_ bytes: Int) -> UnsafeMutableRawPointer? {
         let memory = mmap(
             nil, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0)
         guard let memory, memory != MAP_FAILED else { return nil }
-        madvise(memory, bytes, MADV_HUGEPAGE)
+        // The first touch of a huge page can take milliseconds, above all in a virtual machine.
+        madvise(memory, bytes, MADV_NOHUGEPAGE)
         return memory
     }
 

@@ -3,13 +3,9 @@ import Synchronization
 
 /// Hands out the segments of a cache, from one stretch of memory that is as large as its budget.
 ///
-/// A reader that fills a new page waits for the kernel, and one that jumps between small pages
-/// waits for the processor to find them. So the stretch has huge pages, and keeps what it has
-/// touched. Segments beyond it, which slow readers can cause, go back to the kernel at once.
+/// A reader that fills a new page waits for the kernel, so the stretch keeps what it has touched.
+/// Segments beyond it, which slow readers can cause, go back to the kernel at once.
 final class SegmentStock: Sendable {
-    /// A smaller cache has no stretch, since one huge page would be much of its budget.
-    private static let stretchBytesMin: Int = 16 << 20
-
     private struct State {
         var untouched: UInt
         var free: [UInt] = []
@@ -25,7 +21,7 @@ final class SegmentStock: Sendable {
     init(budgetBytes: Int, segmentBytes: Int) {
         self.segmentBytes = segmentBytes
         let bytes = budgetBytes - budgetBytes % segmentBytes
-        let memory = bytes < Self.stretchBytesMin ? nil : PageMemory.reserveHuge(bytes)
+        let memory = PageMemory.reserve(bytes)
         let start = UInt(bitPattern: memory)
         stretch = start..<start + UInt(memory == nil ? 0 : bytes)
         state = Mutex(State(untouched: start))
