@@ -6,6 +6,7 @@ package final class MemoryFile: File {
     private struct State {
         var bytes: [UInt8] = []
         var reads = 0
+        var prefetched: [Range<UInt64>] = []
         var failsWrites = false
         var failsReads = false
         var failsSync = false
@@ -28,6 +29,14 @@ package final class MemoryFile: File {
 
     /// Calls of `read` so far.
     package var reads: Int { state.withLock { $0.reads } }
+
+    /// The ranges that `prefetch` was asked for.
+    package var prefetched: [Range<UInt64>] { state.withLock { $0.prefetched } }
+
+    /// Only notes the range.
+    package func prefetch(_ count: Int, at offset: UInt64) {
+        state.withLock { $0.prefetched.append(offset..<offset + UInt64(count)) }
+    }
 
     /// From now on exactly these operations fail.
     package func fail(writes: Bool = false, reads: Bool = false, sync: Bool = false) {

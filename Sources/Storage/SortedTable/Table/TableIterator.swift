@@ -23,6 +23,7 @@ package final class TableIterator {
     private let usesCache: Bool
     /// Owns the memory of `block` if the cache does not.
     private var uncached: LoadedBlock?
+    private var readAhead: ReadAhead = ReadAhead()
 
     /// The row that it stands on; pointers go into `block` and `buffer`. There as long as the
     /// iterator is.
@@ -77,6 +78,7 @@ package final class TableIterator {
         leavePartition()
         self.reader = reader
         passedBlocks = []
+        readAhead = ReadAhead()
         notePassing()
     }
 
@@ -207,7 +209,7 @@ package final class TableIterator {
     private func showFirstOfNextBlock() throws(TableError) {
         while true {
             while entry + 1 < indexRows {
-                setEntry(entry + 1)
+                step(to: entry + 1)
                 if try enterBlock() { return showRow(0) }
             }
             guard partition + 1 < reader.root.rowCount else { return }
@@ -219,7 +221,7 @@ package final class TableIterator {
     private func showLastOfPreviousBlock() throws(TableError) {
         while true {
             while entry > 0 {
-                setEntry(entry - 1)
+                step(to: entry - 1)
                 if try enterBlock() { return showRow(rowCount - 1) }
             }
             guard partition > 0 else { return }
@@ -237,6 +239,7 @@ package final class TableIterator {
     private func findEntry(
         _ userKey: UnsafeRawBufferPointer, _ trailer: UInt64
     ) throws(TableError) -> Bool {
+        readAhead = ReadAhead()
         let partition = reader.root.lowerBound(userKey, trailer)
         guard partition < reader.root.rowCount else { return false }
         try enterPartition(partition)
@@ -264,6 +267,14 @@ package final class TableIterator {
     private func setEntry(_ number: Int) {
         if entry != number { leaveBlock() }
         entry = number
+    }
+
+    /// Goes on to a neighbouring entry of the index.
+    private func step(to number: Int) {
+        if let index {
+            readAhead.step(to: index.handle(number), isForward: number > entry, in: reader)
+        }
+        setEntry(number)
     }
 
     /// Enters the block of `entry`; false when it is passed by.
