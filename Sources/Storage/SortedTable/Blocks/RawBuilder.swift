@@ -1,3 +1,5 @@
+internal import Platform
+
 /// A growing buffer of raw memory: what `[UInt8]` is, without reference counts and uniqueness
 /// checks on every append.
 struct RawBuilder: ~Copyable {
@@ -8,10 +10,10 @@ struct RawBuilder: ~Copyable {
 
     init(capacity: Int) {
         self.capacity = max(64, capacity)
-        base = .allocate(byteCount: self.capacity, alignment: 16)
+        base = BufferMemory.allocate(self.capacity, alignment: 16)
     }
 
-    deinit { base.deallocate() }
+    deinit { BufferMemory.free(base, capacity) }
 
     /// The bytes in use; valid until the next change.
     var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: base, count: count) }
@@ -33,9 +35,9 @@ struct RawBuilder: ~Copyable {
 
     private mutating func grow(_ extra: Int) {
         let larger = max(capacity * 2, count + extra)
-        let target = UnsafeMutableRawPointer.allocate(byteCount: larger, alignment: 16)
+        let target = BufferMemory.allocate(larger, alignment: 16)
         target.copyMemory(from: base, byteCount: count)
-        base.deallocate()
+        BufferMemory.free(base, capacity)
         base = target
         capacity = larger
     }

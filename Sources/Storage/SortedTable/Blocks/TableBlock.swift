@@ -1,3 +1,4 @@
+internal import Platform
 import Synchronization
 
 /// The checked, expanded content of one block in raw memory: a pointer and nothing else, read by
@@ -86,14 +87,14 @@ package struct TableBlock {
 /// A block that owns its memory: fresh from the disk, or a table's root.
 struct LoadedBlock: ~Copyable, @unchecked Sendable {
     let block: TableBlock
+    private let capacity: Int
 
     /// A block with room for `count` bytes of content, `extra` more behind it, and the heads of up
     /// to `rowsMax` rows.
     init(count: Int, extra: Int = 0, rowsMax: Int = 0) {
         let start = (count + extra + TableBlock.slackBytes + 15) & ~15
-        let capacity = TableBlock.headerBytes + start + rowsMax * 4
-        let memory = UnsafeMutableRawPointer.allocate(
-            byteCount: capacity, alignment: TableBlock.alignment)
+        capacity = TableBlock.headerBytes + start + rowsMax * 4
+        let memory = BufferMemory.allocate(capacity, alignment: TableBlock.alignment)
         memory.initializeMemory(as: UInt8.self, repeating: 0, count: TableBlock.headerBytes)
         (memory + TableBlock.headerBytes + count + extra).initializeMemory(
             as: UInt8.self, repeating: 0, count: TableBlock.slackBytes)
@@ -105,7 +106,7 @@ struct LoadedBlock: ~Copyable, @unchecked Sendable {
                 headsStart: UInt32(truncatingIfNeeded: start)))
     }
 
-    deinit { block.memory.deallocate() }
+    deinit { BufferMemory.free(block.memory, capacity) }
 }
 
 /// Unaligned little-endian loads. The caller has checked the range.
