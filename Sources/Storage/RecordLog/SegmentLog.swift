@@ -61,6 +61,10 @@ package final class SegmentLog {
 
     /// A batch may overrun a segment by this factor while the next one is not ready.
     private static let overrunFactor = 4
+    /// Up to this size, most of a write's sync goes to taking new blocks into use.
+    private static let smallWriteBytes: UInt64 = 32 << 10
+    /// So many writes to one segment show that a bulk load is over.
+    private static let writesAfterLoad: UInt64 = 1024
 
     let options: SegmentLogOptions
     let pool: SegmentPool
@@ -86,6 +90,8 @@ package final class SegmentLog {
     private var erasingFloor: UInt64
     /// The present segment gets no more records once the next one is ready.
     private var isEnding: Bool
+    /// Appends to the last segment since the start.
+    private var writes: UInt64 = 0
     private var isDead = false
     private var scratch: [UInt8] = []
     private var bookmark: Bookmark?
@@ -312,6 +318,10 @@ package final class SegmentLog {
         try writeScratch()
         markedEnd = mark
         ownerEnd = last.end
+        writes += 1
+        if writes == Self.writesAfterLoad, pool.isBackground, pool.resumeFilling() {
+            isEnding = true
+        }
         return positions
     }
 
@@ -319,7 +329,7 @@ package final class SegmentLog {
     private func nextSegment(for size: Int) throws(LogError) -> PreparedSegment? {
         let isFull = last.end + UInt64(size) > UInt64(options.segmentBytes)
         guard isFull || isEnding, ownerEnd > 0, size > 0 else { return nil }
-        if isFull { pool.noteFullSegment() }
+        if isFull { pool.noteFullSegment(bySmallWrites: last.end <= writes * Self.smallWriteBytes) }
         if let ready = pool.take(above: last.id) { return ready }
         let overrunMax = UInt64(options.segmentBytes * Self.overrunFactor)
         if pool.isBackground, last.end < overrunMax { return nil }
@@ -331,6 +341,7 @@ package final class SegmentLog {
         segments.append(Segment(id: next.id, file: next.file, end: 0))
         reader.add(next.id, next.file)
         isEnding = false
+        writes = 0
         durableEnd = 0
         ownerEnd = 0
         markedEnd = 0

@@ -12,7 +12,8 @@ struct PreparedSegment: Sendable {
 /// that appends never wait for a file to be made.
 ///
 /// A sync is quickest in blocks that were written before, so new segments are filled with zeros.
-/// That begins only once a segment was used up: a start, and a quiet log, merely reserve the room.
+/// That pays only in a log that is busy with small writes. A start, a quiet log and a bulk load,
+/// whose few syncs take long anyway, merely reserve the room.
 final class SegmentPool: Sendable {
     /// A file kept for reuse.
     private struct Spare {
@@ -32,6 +33,8 @@ final class SegmentPool: Sendable {
     private struct State {
         var ready: PreparedSegment?
         var isPreparing = false
+        /// A segment has been used up since the start.
+        var isBusy: Bool = false
         var fillsSegments = false
         var spares: [Spare] = []
         var failure: DiskError?
@@ -101,8 +104,27 @@ final class SegmentPool: Sendable {
         state.withLock { $0.ready = nil }
     }
 
-    /// Notes that the log has used a segment up, so that filling the next ones pays.
-    func noteFullSegment() { state.withLock { $0.fillsSegments = true } }
+    /// Notes that the log has used a segment up, and whether filling the next ones pays.
+    func noteFullSegment(bySmallWrites: Bool) {
+        state.withLock { ($0.isBusy, $0.fillsSegments) = (true, bySmallWrites) }
+    }
+
+    /// Has segments filled again after a bulk load, and drops the one that is ready without zeros.
+    /// False if there has been no such load.
+    func resumeFilling() -> Bool {
+        let (isResumed, ready) = state.withLock { state -> (Bool, PreparedSegment?) in
+            guard state.isBusy, !state.fillsSegments else { return (false, nil) }
+            state.fillsSegments = true
+            return (true, state.ready.take())
+        }
+        if let ready {
+            inBackground { [self] in
+                ready.file.close()
+                try? fileSystem.unlink(ready.file.path)
+            }
+        }
+        return isResumed
+    }
 
     /// Starts to make the segment `id` in the background.
     func prepareAhead(id: UInt64) {
@@ -143,7 +165,7 @@ final class SegmentPool: Sendable {
     /// Durably removes an erased segment of a quiet log, since wiping is as much work as filling.
     /// On a nearly full disk the log keeps its files, because it might not get the room back.
     private func removeIfQuiet(_ name: String) -> Bool {
-        guard !state.withLock({ $0.fillsSegments }),
+        guard !state.withLock({ $0.isBusy }),
             let free = try? fileSystem.freeBytes(directory),
             free / UInt64(segmentBytes) >= Self.freeSegmentsMin,
             (try? fileSystem.unlink("\(directory)/\(name)")) != nil

@@ -63,9 +63,34 @@ import Testing
             disk: disk, lane: scheduler.lane("files"), segmentBytes: 512 << 10)
         scheduler.runUntilIdle()
         #expect(bytesBetweenSyncs(of: 1).reduce(0, +) < 4096 && bytesBetweenSyncs(of: 2).isEmpty)
-        while world.log?.end.segment == 1 { try world.commit(500) }
+        while world.log?.end.segment == 1 { try world.commit(100) }
         scheduler.runUntilIdle()
         #expect(bytesBetweenSyncs(of: 3) == [256 << 10, 256 << 10])
+    }
+
+    @Test("A bulk load writes no zeros, and the small writes after it soon get a filled segment")
+    func bulkLoad() throws {
+        let (disk, scheduler) = (SimulatedFileSystem(), SimulatedScheduler(seed: 1))
+        let events = Recorded<DiskEvent>()
+        disk.onOperation { events.add($0) }
+        let world = try LogWorld.started(
+            disk: disk, lane: scheduler.lane("files"), segmentBytes: 512 << 10)
+        let log = try #require(world.log)
+        func append(_ bytes: Int) throws {
+            _ = try log.append([LogRecord(type: 1, payload: [UInt8](repeating: 7, count: bytes))])
+            try log.sync()
+            scheduler.runUntilIdle()
+        }
+        func written(to suffix: String) -> Int {
+            events.all.filter { $0.operation == .write && $0.path.hasSuffix(suffix) }
+                .reduce(0) { $0 + $1.bytes }
+        }
+        for _ in 0..<21 { try append(100_000) }
+        #expect(written(to: "") < 2_200_000)
+        let loaded = log.end.segment
+        for _ in 0..<1_030 { try append(8) }
+        #expect(log.end.segment > loaded)
+        #expect(written(to: SegmentName.name(log.end.segment)) >= 512 << 10)
     }
 
     @Test("Positions from append and from recovery read the same records")
