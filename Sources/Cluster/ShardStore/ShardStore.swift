@@ -175,6 +175,7 @@ package final class ShardStore: Sendable {
                 source: source, fetcher: fetcher, apply: apply, consensus: consensus, watch: watch)
         }
         applyBox.open { apply.take($0) }
+        tree.onCutDue { [weak applyBox] in applyBox?.putCompletion(.look) }
         consensusBox.open { [consensusBox, lane = lanes.consensus] inputs in
             consensus.take(inputs)
             if consensus.ordersTick(after: inputs) {

@@ -16,8 +16,8 @@ package struct ShardStoreOptions: Sendable {
     /// A store that was written to is cut at least this often, so that what is erased leaves the
     /// log: 10 minutes.
     package var dirtyMsMax: UInt64 = 600_000
-    /// A cut is made so soon after a range delete, for then the tables that lie under it can go
-    /// unread: 10 seconds.
+    /// A cut is made so soon after a range delete, or other rows that hide many bytes, so that the
+    /// space can return: 10 seconds.
     package var rangeDeleteMsMax: UInt64 = 10_000
     /// Bytes of applied entries above which a cut is made although the memtable has room, so that
     /// the log stays short and a restart quick.

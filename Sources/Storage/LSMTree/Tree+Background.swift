@@ -61,6 +61,9 @@ extension Tree {
             cursor.add(MergeSource(part, at: InternalKey.sequenceMax))
             var rewriter = Rewriter(
                 options: options.keyspaces[place], horizon: expiryHorizon, older: older)
+            if DeadRows.hinderScans(in: part) {
+                rewriter.filtered = Array(view.keyspaces[place].levels.joined())
+            }
             do throws(TableError) {
                 try Rewriter.start(&cursor)
                 while try !rewriter.run(&cursor, output, bytes: options.sliceBytes, pause: pause) {
@@ -174,6 +177,7 @@ extension Tree {
                 state.installedState = frozen.state
                 // The new tables may make a compaction due, so the tree is not quiet yet.
                 state.mustLook = true
+                state.spareSamples = Self.samplesPerFlush
             }
             if !state.quarantined.isEmpty { state.quarantined.subtract(removed.subtracting(added)) }
         }

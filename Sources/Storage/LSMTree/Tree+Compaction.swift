@@ -131,10 +131,17 @@ extension Tree {
                 state.mustLook = false
                 return state.requests
             }
-            let (view, picker) = picking(horizon: expiryHorizon, for: requests)
+            var (view, picker) = picking(horizon: expiryHorizon, for: requests)
+            addOptionalWork(in: view, to: &picker)
             let shapes = view.keyspaces.map(\.shape)
             let open = requests.filter { !picker.isDone($0, shapes[$0.keyspace]) }
-            if let plan = picker.pick(shapes, requests: open), isAffordable(plan) {
+            let plan = picker.pick(shapes, requests: open)
+            // All samples come first, because one merge may free the bytes of many tables.
+            if plan == nil || plan?.reason == .deadBytes, sampleSome() {
+                goOn(after: .zero)
+                return nil
+            }
+            if let plan {
                 dropRequests(requests.count, keeping: open)
                 return (plan, view.keyspaces[plan.keyspace])
             }
@@ -151,10 +158,41 @@ extension Tree {
         }
     }
 
-    /// A merge for reads is optional, so it takes at most a tenth of the disk's free room.
-    private func isAffordable(_ plan: CompactionPlan) -> Bool {
-        guard plan.reason == .reads else { return true }
-        return plan.bytes <= ((try? store.fileSystem.freeBytes(store.directory)) ?? 0) / 10
+    /// Tells the picker what reads have lost and what samples have found.
+    private func addOptionalWork(in view: View, to picker: inout CompactionPicker) {
+        for (level, tables) in view.keyspaces.flatMap({ $0.levels.enumerated() }) {
+            for table in tables {
+                let id = table.metadata.fileID
+                let cost =
+                    table.deadSteps.load(ordering: .relaxed) &* DeadRows.mergedBytesPerStep
+                    &+ (level == 0 ? table.reader.loadedBytes : 0)
+                if cost > 0, options.compactsForReads { picker.readCosts[id] = cost }
+                let dead = table.sample.withLock { $0.dead }
+                if dead.all > 0, options.reclaimsSpace { picker.deadBytes[id] = dead }
+            }
+        }
+        if picker.readCosts.isEmpty && picker.deadBytes.isEmpty { return }
+        picker.freeBytes = (try? store.fileSystem.freeBytes(store.directory)) ?? 0
+    }
+
+    /// Does on this thread what level 0 is owed, once both lanes have stopped.
+    func finishLevelZero() {
+        compactor.discard()
+        while !isStopping {
+            let (view, picker) = picking(horizon: expiryHorizon)
+            guard view.frozen.isEmpty, let plan = picker.owed(view.keyspaces.map(\.shape)) else {
+                return
+            }
+            let run = begin(plan, view.keyspaces[plan.keyspace])
+            // After an error the tree is as before, and the next start will meet the cause again.
+            guard let result = try? run.step(bytes: .max, pause: {}) else { return }
+            compactor.runs = []
+            switch install(remove: result.remove, add: result.add) {
+            case .done: state.withLock { $0.counters.count(plan, result) }
+            case .waiting: return run.discard()
+            case .ended: return
+            }
+        }
     }
 
     /// Drops the requests whose reserve the next slice of their merge could touch; true if it did.
@@ -177,9 +215,8 @@ extension Tree {
         View, CompactionPicker
     ) {
         let (view, quarantined) = state.withLock { ($0.view, $0.quarantined) }
-        let loads = view.keyspaces.map { $0.levels[0].reduce(0) { $0 &+ $1.reader.loadedBytes } }
         var picker = CompactionPicker(
-            options: options, horizon: horizon, quarantined: quarantined, levelZeroLoads: loads,
+            options: options, horizon: horizon, quarantined: quarantined,
             usesZstd: store.usesZstd)
         for request in requests where request.isPurge {
             for table in view.keyspaces[request.keyspace].levels.joined() {
@@ -210,7 +247,7 @@ extension Tree {
     /// it comes and never in bursts. It is 1 when level 0 waits for the run.
     private func urgency(of run: CompactionRun) -> Double {
         state.withLock { state in
-            if state.shortage != nil || state.isClosed { return 1 }
+            if state.isAwaited { return 1 }
             if run.plan.isDeep, levelZeroTables(state) >= options.levelZeroTables { return 1 }
             let bytes = Double(dueBytes(state)) / Double(options.fullPaceDebt)
             let zero = Double(levelZeroTables(state) - options.levelZeroTables)

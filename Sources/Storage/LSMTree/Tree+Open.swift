@@ -96,6 +96,7 @@ extension Tree {
             switch finding {
             case .corrupt(let fileID, let error): self?.noteCorruption(fileID, error)
             case .loads: if options.compactsForReads { self?.wakeCompaction() }
+            case .deadRows: self?.state.withLock { $0.onCutDue }?.hear()
             }
         }
         // Noting the first one wakes compaction, which must not pick another one meanwhile.
@@ -103,6 +104,12 @@ extension Tree {
         state.withLock { $0.quarantined.formUnion(damaged.map(\.fileID)) }
         for (fileID, error) in damaged { noteCorruption(fileID, error) }
         wakeCompaction()
+        // A program that ends at once would throw the work away, in every run.
+        guard options.reclaimsSpace else { return }
+        compactionLane.submit(after: .seconds(1)) { [weak self] in
+            self?.state.withLock { $0.spareSamples = Self.samplesPerFlush }
+            self?.wakeCompaction()
+        }
     }
 
     /// While the start waits for its syncs, the disk fetches what the first reads will need. The

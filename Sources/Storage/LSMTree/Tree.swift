@@ -54,10 +54,18 @@ package final class Tree: Sendable {
         var scrub = ScrubStatistics()
         /// The compaction lane will scrub a little.
         var isScrubPlanned = false
+        /// Tables that may still be sampled without a cause; nil until sampling begins.
+        var spareSamples: Int?
+        var onCutDue: CutListener?
 
         var isStopping: Bool { failure != nil || isClosed }
         /// Somebody waits for background work to end, or for the room that it may make.
         var isAwaited: Bool { isStopping || shortage != nil || !waiters.isEmpty }
+    }
+
+    /// A closure in a struct: a mutex over a bare closure wraps it anew at every access.
+    struct CutListener {
+        let hear: @Sendable () -> Void
     }
 
     let context: TreeContext
@@ -90,7 +98,7 @@ package final class Tree: Sendable {
         onFailure: @escaping @Sendable (TreeError) -> Void,
         onCorruption: @escaping @Sendable (TreeError) -> Void
     ) {
-        context = TreeContext(options: options, gate: store.cache.gate)
+        context = TreeContext(options: options, gate: store.cache.gate, alarm: store.alarm)
         self.store = store
         self.manifest = manifest
         scrubber = Scrubber(store)
@@ -141,8 +149,16 @@ package final class Tree: Sendable {
     /// Bytes in the memtable that takes writes.
     package var memtableBytes: Int { state.withLock { $0.view.active.bytes } }
 
-    /// True when the memtable has reached its size.
-    package var shouldCut: Bool { memtableBytes >= options.memtableBytes }
+    /// True when the memtable has reached its size, or scans lose too much time in it.
+    package var shouldCut: Bool {
+        state.withLock { $0.view.active.bytes >= options.memtableBytes || $0.view.active.isClogged }
+    }
+
+    /// Has `hear` called when a scan turns ``shouldCut`` true. It runs on the scan's thread, and
+    /// must return at once.
+    package func onCutDue(_ hear: @escaping @Sendable () -> Void) {
+        state.withLock { $0.onCutDue = CutListener(hear: hear) }
+    }
 
     /// True when a cut is allowed: fewer frozen memtables wait than the limit.
     package var canCut: Bool {
@@ -161,7 +177,7 @@ package final class Tree: Sendable {
     package var levelZeroTables: Int { state.withLock { levelZeroTables($0) } }
 
     func levelZeroTables(_ state: State) -> Int {
-        state.view.keyspaces.reduce(0) { max($0, $1.levelZeroRuns) }
+        state.view.keyspaces.reduce(0) { max($0, $1.shape.levelZeroRuns) }
     }
 
     /// Freezes all keyspaces at this batch boundary. In the background the rows become tables, and
@@ -321,8 +337,8 @@ package final class Tree: Sendable {
     /// True when no flush or compaction is under way or due, or when a failure ended them.
     package var isQuiet: Bool { state.withLock { Self.isQuiet($0) } }
 
-    /// Blocks this thread until ``isQuiet``. For tests and benchmarks on real threads; never on a
-    /// simulated scheduler.
+    /// Blocks this thread until ``isQuiet``, and until the replaced tables that no snapshot holds
+    /// are removed. Never on a simulated scheduler.
     package func waitForQuiet() {
         let latch = Latch()
         let mustWait = state.withLock { state in
@@ -331,6 +347,9 @@ package final class Tree: Sendable {
             return true
         }
         if mustWait { latch.wait() }
+        let removed = Latch()
+        afterRemovals { removed.countDown() }
+        while !isStopping, !removed.wait(.milliseconds(100)) {}
     }
 
     /// Makes a cut, by default with the state of the last one, and blocks until ``isQuiet``. For
@@ -351,16 +370,22 @@ package final class Tree: Sendable {
     /// Ends background work and closes. Jobs under way stop at the next row; frozen memtables that
     /// were not flushed are lost, and the owner's log still has them.
     ///
-    /// - Parameter isFlushing: cuts made before are installed first, as far as the disk lets them.
+    /// - Parameter isFlushing: cuts made before are installed first, and level 0 is tidied, as far
+    ///   as the disk allows.
     package func close(isFlushing: Bool = false) {
-        if isFlushing { installLane.stop() }
+        if isFlushing {
+            compactionLane.stop()
+            installLane.stop()
+            finishLevelZero()
+            store.graveyard.removeAll()
+        }
         let isFirst = state.withLock { state in
             defer { state.isClosed = true }
             return !state.isClosed
         }
         guard isFirst else { return }
         store.graveyard.close()
-        compactionLane.stop()
+        if !isFlushing { compactionLane.stop() }
         compactor.discard()
         scrubber.discard()
         if !isFlushing { installLane.stop() }

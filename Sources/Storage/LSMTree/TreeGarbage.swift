@@ -4,7 +4,8 @@ import Synchronization
 /// Which bytes of a tree's tables nobody can read any more, and why they are still there.
 ///
 /// All of it is an estimate from what is in memory of every table, its properties, range tombstones
-/// and root; no block is read. A byte is counted once, under the first of the reasons below.
+/// and root; no block is read. A byte is counted once, under the first of the reasons below, and
+/// `deadBytes` is the verdict.
 package struct TreeGarbage: Equatable, Sendable {
     /// A level of a keyspace.
     package struct Level: Equatable, Sendable {
@@ -23,6 +24,9 @@ package struct TreeGarbage: Equatable, Sendable {
         /// Of deletes and range tombstones themselves, which are not garbage before they reach the
         /// last level.
         package var tombstoneBytes: UInt64 = 0
+        /// What a merge of everything would free: by a sample of a table's rows where the tree has
+        /// taken one, and otherwise the covered, expired and deleted bytes.
+        package var deadBytes: UInt64 = 0
 
         /// Adds another level's.
         package mutating func add(_ other: Level) {
@@ -32,6 +36,7 @@ package struct TreeGarbage: Equatable, Sendable {
             deletedBytes += other.deletedBytes
             overwrittenBytesMax += other.overwrittenBytesMax
             tombstoneBytes += other.tombstoneBytes
+            deadBytes += other.deadBytes
         }
     }
 
@@ -47,6 +52,9 @@ package struct TreeGarbage: Equatable, Sendable {
     package var keyspaces: [Keyspace]
     /// Files that compaction replaced and that wait for their readers.
     package var obsolete: ObsoleteFiles
+
+    /// The dead bytes of all levels, without the obsolete files.
+    package var deadBytes: UInt64 { keyspaces.flatMap(\.levels).reduce(0) { $0 + $1.deadBytes } }
 }
 
 extension Tree {
@@ -66,14 +74,26 @@ extension Tree {
 }
 
 /// The estimate for one keyspace.
-private struct GarbageEstimate {
+struct GarbageEstimate {
+    /// A table of which younger ones may have hidden rows since its last sample.
+    struct Suspect {
+        let table: TableHandle
+        let level: Int
+        /// The highest sequence of those tables.
+        let sequence: SequenceNumber
+        /// The ``DeadBytes/weight`` if all their rows hide one each. It may exceed the table.
+        let suspicion: UInt64
+    }
+
     /// Rows of younger tables that may hide rows of a table.
     private struct Shadow {
         var deletes = 0.0
         var puts = 0.0
+        var sequence: SequenceNumber = 0
     }
 
     private(set) var levels: [TreeGarbage.Level] = []
+    private(set) var suspects: [Suspect] = []
     private var shadows: [UInt64: Shadow] = [:]
 
     /// - Parameter horizon: what expired up to then is gone; 0: nothing expires.
@@ -83,7 +103,7 @@ private struct GarbageEstimate {
         for (number, tables) in keyspace.levels.enumerated() {
             var level = TreeGarbage.Level()
             for table in tables {
-                level.add(estimate(table, under: younger, horizon: horizon))
+                level.add(estimate(table, on: number, under: younger, horizon: horizon))
                 // Tables of a deeper level don't overlap each other.
                 if number == 0, let own = table.tombstones { younger.insert(own) }
             }
@@ -109,15 +129,18 @@ private struct GarbageEstimate {
                 let puts = Double(table.properties.rows) - deletes
                 for other in older {
                     let share = Double(other.properties.rows) / total
-                    shadows[other.fileID, default: Shadow()].deletes += deletes * share
-                    shadows[other.fileID, default: Shadow()].puts += puts * share
+                    var shadow = shadows[other.fileID] ?? Shadow()
+                    shadow.deletes += deletes * share
+                    shadow.puts += puts * share
+                    shadow.sequence = max(shadow.sequence, table.properties.maxSequence)
+                    shadows[other.fileID] = shadow
                 }
             }
         }
     }
 
-    private func estimate(
-        _ table: TableHandle, under tombstones: RangeTombstoneSet, horizon: UInt64
+    private mutating func estimate(
+        _ table: TableHandle, on number: Int, under tombstones: RangeTombstoneSet, horizon: UInt64
     ) -> TreeGarbage.Level {
         let metadata = table.metadata
         let properties = metadata.properties
@@ -138,6 +161,21 @@ private struct GarbageEstimate {
         let visible = left
         level.deletedBytes = take(shadow.deletes / rows, of: visible)
         level.overwrittenBytesMax = take(shadow.puts / rows, of: visible)
+        let sample = table.sample.withLock { $0 }
+        var dead = sample.dead
+        if shadow.sequence > max(sample.sequence, table.purgedSequence) {
+            dead.deleted = max(dead.deleted, level.coveredBytes + level.deletedBytes)
+            func bytes(of count: Double) -> UInt64 {
+                UInt64(min(0x1p60, count / rows * Double(metadata.bytes)))
+            }
+            let most = DeadBytes(
+                deleted: level.coveredBytes + bytes(of: shadow.deletes),
+                overwritten: bytes(of: shadow.puts))
+            suspects.append(
+                Suspect(
+                    table: table, level: number, sequence: shadow.sequence, suspicion: most.weight))
+        }
+        level.deadBytes = min(metadata.bytes, dead.all + level.expiredBytes)
         return level
     }
 

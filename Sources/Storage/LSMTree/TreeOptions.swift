@@ -21,8 +21,10 @@ package struct TreeOptions: Sendable {
     package var tablesMax = 2_000
     /// Tables in level 0 of a keyspace that make a compaction due.
     package var levelZeroTables = 4
-    /// Level 0 is also merged once reads have loaded as many bytes from it as the merge would.
+    /// Tables are also merged, and the memtable is cut, once that costs less than reads have lost.
     package var compactsForReads = false
+    /// Tables are sampled for dead bytes, and rewritten when they have many.
+    package var reclaimsSpace: Bool = false
     /// Bytes that the first sorted level may hold before the tree grows a level. At least as many
     /// as `levelZeroTables` memtables.
     package var levelBaseBytes: UInt64 = 64 << 20
@@ -68,7 +70,7 @@ package struct TreeOptions: Sendable {
     package mutating func sizeForNode(memtableBytes bytes: Int) {
         memtableBytes = bytes
         levelBaseBytes = UInt64(levelZeroTables * bytes)
-        compactsForReads = true
+        (compactsForReads, reclaimsSpace) = (true, true)
         compactionBytesPerSecond = 16 << 20
         scrubBytesPerSecond = 4 << 20
     }

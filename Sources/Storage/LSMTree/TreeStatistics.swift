@@ -21,7 +21,7 @@ package struct TreeCounters: Equatable, Sendable {
 
     mutating func count(_ plan: CompactionPlan, _ result: CompactionRun.Result) {
         switch plan.work {
-        case .move: moves += 1
+        case .move: moves += UInt64(plan.inputs.count)
         case .drop: drops += UInt64(plan.inputs.count)
         case .merge, .purge:
             merges += 1

@@ -66,6 +66,7 @@ enum Harness {
         options.blockCacheBytes = 1 << Int(10 + generator.next() % 10)
         let packing = generator.next() % 4
         (options.isCompressed, options.allowsZstd) = (packing != 0, packing > 1)
+        options.reclaimsSpace = options.levelFanOut % 3 != 0
         return options
     }
 

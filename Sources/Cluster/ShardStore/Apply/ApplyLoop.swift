@@ -64,6 +64,8 @@ final class ApplyLoop: @unchecked Sendable {
         case purge
         /// What is applied is to be in tables now.
         case flush(Answer<Void>)
+        /// Scans have made a cut due.
+        case look
         case tick
     }
 
@@ -155,6 +157,7 @@ final class ApplyLoop: @unchecked Sendable {
             case .installed(let positions): noteInstalled(positions)
             case .purge: isPurgeWanted = true
             case .flush(let answer): flush(answer)
+            case .look: lookAtTables()
             case .tick: tick()
             }
         }
@@ -405,6 +408,7 @@ final class ApplyLoop: @unchecked Sendable {
     }
 
     private func tick() {
+        files.noteHiddenRows(nowMs: nowMs)
         lookAtTables()
         purgeErased()
         if !flushes.isEmpty, let shortage = files.tree.statistics.shortage {

@@ -40,7 +40,8 @@ final class StoreFiles: @unchecked Sendable {
     private var places: [GroupID: Int] = [:]
     private var dirtySinceMs: UInt64?
     private(set) var hasRangeDeletes = false
-    private var rangeDeletedSinceMs: UInt64?
+    /// Since when the memtable hides rows whose space is worth a cut.
+    private var hidingSinceMs: UInt64?
     private var appliedBytes = 0
     /// Shards in which something was erased since the last cut.
     private var erased: Set<ShardID> = []
@@ -261,12 +262,17 @@ final class StoreFiles: @unchecked Sendable {
         if tree.memtableBytes > 0 || appliedBytes > 0 {
             if dirtySinceMs == nil { dirtySinceMs = nowMs }
         }
-        if hasRangeDeletes, rangeDeletedSinceMs == nil { rangeDeletedSinceMs = nowMs }
+        if hasRangeDeletes, hidingSinceMs == nil { hidingSinceMs = nowMs }
         let isOld =
             dirtySinceMs.map { nowMs >= $0 &+ options.dirtyMsMax } ?? false
-            || rangeDeletedSinceMs.map { nowMs >= $0 &+ options.rangeDeleteMsMax } ?? false
+            || hidingSinceMs.map { nowMs >= $0 &+ options.rangeDeleteMsMax } ?? false
         guard tree.shouldCut || isOld || appliedBytes >= options.logBytesMax else { return false }
         return cut()
+    }
+
+    /// Has a cut come soon if the memtable hides much of the tables. Call it on a timer.
+    func noteHiddenRows(nowMs: UInt64) {
+        if hidingSinceMs == nil, tree.hidesMuch { hidingSinceMs = nowMs }
     }
 
     /// Makes a cut now, unless the tree has as many frozen memtables as it may; true when it did.
@@ -283,7 +289,7 @@ final class StoreFiles: @unchecked Sendable {
     private func takeCut() -> InstalledCut {
         defer {
             dirtySinceMs = nil
-            (hasRangeDeletes, rangeDeletedSinceMs) = (false, nil)
+            (hasRangeDeletes, hidingSinceMs) = (false, nil)
             appliedBytes = 0
             erased = []
         }

@@ -12,18 +12,26 @@ extension CompactionPicker {
         let shape = levels.shapes[request.keyspace]
         for (level, tables) in shape.levels.enumerated() {
             for table in tables where isUnpurged(table, request) {
-                if level > 0 || keepsItsPlace(table, among: tables) {
-                    return CompactionPlan(
-                        keyspace: request.keyspace, work: .purge(upTo: request.sequence),
-                        reason: .requested, inputLevel: level, outputLevel: level, inputs: [table],
-                        outputs: [], tableBytes: levels.tableBytes)
-                }
-                if let plan = down(request.keyspace, .requested, 0, movable(shape), levels) {
-                    return plan
-                }
+                let plan = purging(
+                    table, on: level, of: request.keyspace, upTo: request.sequence, levels)
+                if let plan { return plan }
             }
         }
         return nil
+    }
+
+    /// A purge of one table, or the merge of level 0 that must stand in for it.
+    func purging(
+        _ table: TableMetadata, on level: Int, of keyspace: Int, upTo sequence: SequenceNumber,
+        reason: CompactionPlan.Reason = .requested, _ levels: CompactionLevels
+    ) -> CompactionPlan? {
+        let shape = levels.shapes[keyspace]
+        guard level > 0 || keepsItsPlace(table, among: shape.levels[0]) else {
+            return down(keyspace, reason, 0, movable(shape), levels)
+        }
+        return CompactionPlan(
+            keyspace: keyspace, work: .purge(upTo: sequence), reason: reason, inputLevel: level,
+            outputLevel: level, inputs: [table], outputs: [], tableBytes: levels.tableBytes)
     }
 
     /// Level 0 is ordered by each table's highest sequence, which a purge may lower. That changes

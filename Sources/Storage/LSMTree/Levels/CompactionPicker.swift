@@ -6,8 +6,9 @@ import SortedTable
 /// In this order: tables that can go unread (wholly expired, or covered by a newer range delete);
 /// level 0 of the keyspace that has the most of it, unless the level it would go into is further
 /// over its own target; the level that is furthest over its target; requested ranges and
-/// purges; tables rich in tombstones; tombstones that lie at the bottom already; small neighbours
-/// when there are too many tables; level 0 where reads have paid for the merge.
+/// purges; tables with many dead bytes; tables rich in deletes, if they meet little below;
+/// tombstones that lie at the bottom already; small neighbours when there are too many tables;
+/// merges that reads have paid for.
 ///
 /// A table in quarantine is in no plan that would read it, nor in one that would put newer rows
 /// below it. Level 0 is compacted into a level above such tables; where it has one itself, what is
@@ -20,8 +21,13 @@ struct CompactionPicker {
     let horizon: UInt64
     /// File ids of tables that must not be read.
     var quarantined: Set<UInt64> = []
-    /// Bytes that reads have loaded from the tables now in level 0, for each keyspace.
-    var levelZeroLoads: [UInt64] = []
+    /// What reads have spent on a table that a merge would spare them, by file id. The unit is a
+    /// byte that a merge reads.
+    var readCosts: [UInt64: UInt64] = [:]
+    /// What samples have found, by file id.
+    var deadBytes: [UInt64: DeadBytes] = [:]
+    /// The free bytes of the disk, which limit the merges that are optional.
+    var freeBytes: UInt64 = .max
     /// Each table's ``TableHandle/purgedSequence`` by file id, if a purge is requested.
     var purgedSequences: [UInt64: SequenceNumber] = [:]
     /// Tables of the last level are zstd, so none can be moved there as it is.
@@ -37,6 +43,7 @@ struct CompactionPicker {
         for request in requests {
             if let plan = requested(request, levels) { return plan }
         }
+        if let plan = reclaiming(levels) { return plan }
         for keyspace in shapes.indices {
             if let plan = tombstones(keyspace, levels) { return plan }
         }
@@ -66,7 +73,7 @@ struct CompactionPicker {
         var debt: UInt64 = 0
         for (shape, targets) in zip(shapes, levels.targets) {
             var coming: UInt64 = 0
-            if zeroScore(shape) >= 1 {
+            if zeroScore(shape) >= 1, !isSmall(shape, base: targets.base) {
                 coming = shape.bytes(0)
                 debt += coming + shape.bytes(targets.base)
             }
@@ -158,39 +165,6 @@ struct CompactionPicker {
 
     // MARK: By size
 
-    /// How due level 0 is; from 1 on it is.
-    private func zeroScore(_ shape: LevelShape) -> Double {
-        let count = shape.levels[0].count
-        let tables = Double(count) / Double(options.levelZeroTables)
-        let bytes = Double(shape.bytes(0)) / Double(max(1, options.levelBaseBytes))
-        return count > 1 ? max(tables, bytes) : tables
-    }
-
-    private func levelZero(
-        _ levels: CompactionLevels, before running: CompactionPlan? = nil
-    ) -> CompactionPlan? {
-        let due = levels.shapes.enumerated().map { (score: zeroScore($1), keyspace: $0) }
-            .filter { $0.score >= 1 }
-            .sorted { ($1.score, $0.keyspace) < ($0.score, $1.keyspace) }
-        for (score, keyspace) in due {
-            // What goes down meets all of a base level that is never emptied: then that comes
-            // first. Twice its target is no reason yet.
-            let base = levels.score(keyspace, levels.targets[keyspace].base)
-            if running == nil, base > max(2, score),
-                let plan = smallest(keyspace, levels.targets[keyspace].base, levels)
-            {
-                return plan
-            }
-            let zero = movable(levels.shapes[keyspace])
-            guard
-                let plan = sinking(keyspace, levels.shapes[keyspace])
-                    ?? down(keyspace, .levelZero, 0, zero, levels)
-            else { continue }
-            if running?.stands(beside: plan) ?? true { return plan }
-        }
-        return nil
-    }
-
     private func oversized(_ levels: CompactionLevels) -> CompactionPlan? {
         var due: [(score: Double, keyspace: Int, level: Int)] = []
         for keyspace in levels.shapes.indices {
@@ -208,7 +182,7 @@ struct CompactionPicker {
 
     /// Moves the table of a level down that drags the fewest bytes of the next level along, per
     /// own byte.
-    private func smallest(
+    func smallest(
         _ keyspace: Int, _ level: Int, _ levels: CompactionLevels
     ) -> CompactionPlan? {
         let shape = levels.shapes[keyspace]
@@ -268,14 +242,22 @@ struct CompactionPicker {
             outputs: [], tableBytes: levels.tableBytes)
     }
 
-    /// A scan loads a block from each table of level 0, and without writes they would stay for
-    /// ever. Waiting until reads have loaded as much as the merge will bounds what merging wastes.
+    /// A scan loads a block from each table of level 0, and steps over the deletes of any level.
+    /// Without writes, both would stay for ever. Waiting until reads have cost as much as the merge
+    /// will bounds what merging wastes.
     private func muchRead(_ levels: CompactionLevels) -> CompactionPlan? {
-        guard options.compactsForReads else { return nil }
-        for (keyspace, loaded) in levelZeroLoads.enumerated() where loaded > 0 {
-            let zero = movable(levels.shapes[keyspace])
-            guard let plan = down(keyspace, .reads, 0, zero, levels) else { continue }
-            if plan.inputs.count + plan.outputs.count > 1, loaded >= plan.bytes { return plan }
+        if readCosts.isEmpty { return nil }
+        for (keyspace, shape) in levels.shapes.enumerated() {
+            for level in 0..<LevelShape.last {
+                for inputs in level == 0 ? [movable(shape)] : shape.levels[level].map({ [$0] }) {
+                    let cost = inputs.reduce(0) { $0 + readCosts[$1.fileID, default: 0] }
+                    guard cost > 0, let plan = down(keyspace, .reads, level, inputs, levels),
+                        plan.inputs.count + plan.outputs.count > 1,
+                        plan.bytes <= min(cost, freeBytes / 10)
+                    else { continue }
+                    return plan
+                }
+            }
         }
         return nil
     }
@@ -310,16 +292,15 @@ struct CompactionPicker {
 
     private func tombstones(_ keyspace: Int, _ levels: CompactionLevels) -> CompactionPlan? {
         let shape = levels.shapes[keyspace]
-        let zero = movable(shape)
-        if zero.contains(where: \.isRichInDeletes),
-            let plan = down(keyspace, .tombstones, 0, zero, levels)
-        {
-            return plan
-        }
-        for level in 1..<LevelShape.last {
-            for table in shape.levels[level]
-            where table.isRichInDeletes || table.properties.rangeDeletes > 0 {
-                if let plan = down(keyspace, .tombstones, level, [table], levels) { return plan }
+        for level in 0..<LevelShape.last {
+            let tables = level == 0 ? movable(shape) : shape.levels[level]
+            for table in tables where table.isRichInDeletes {
+                let inputs = level == 0 ? tables : [table]
+                guard let plan = down(keyspace, .tombstones, level, inputs, levels) else {
+                    continue
+                }
+                // A level is a fan-out larger than the one above it, give or take the borders.
+                if plan.outputs.bytes <= 2 * options.levelFanOut * inputs.bytes { return plan }
             }
         }
         return nil
@@ -362,13 +343,21 @@ struct CompactionPicker {
         return plan
     }
 
-    /// A table goes down unread when nothing meets it there, it is compressed as that level wants,
-    /// it is not much larger than tables are made, nor a burden for the level after, and rewriting
-    /// it would drop nothing.
+    /// Tables go down unread when they meet neither each other nor anything there. Several small
+    /// ones are better joined.
     private func canMove(_ plan: CompactionPlan, _ shape: LevelShape) -> Bool {
-        guard plan.inputs.count == 1, plan.outputs.isEmpty, let table = plan.inputs.first else {
-            return false
-        }
+        guard plan.outputs.isEmpty else { return false }
+        let tables = plan.inputs.sorted { KeyOrder.less($0.smallest, $1.smallest) }
+        return zip(tables, tables.dropFirst()).allSatisfy { left, right in
+            left.endsBefore(right.smallest) && min(left.bytes, right.bytes) >= options.smallBytes
+        } && tables.allSatisfy { canMove($0, plan, shape) }
+    }
+
+    /// The table is compressed as its new level wants, it is not much larger than tables are made,
+    /// nor a burden for the level after, and rewriting it would drop nothing.
+    private func canMove(_ table: TableMetadata, _ plan: CompactionPlan, _ shape: LevelShape)
+        -> Bool
+    {
         let properties = table.properties
         let isTried = properties.compressedBlocks + properties.refusedBlocks > 0
         if options.isCompressed && !isTried { return false }
@@ -409,6 +398,9 @@ struct CompactionLevels {
 }
 
 extension TreeOptions {
+    /// A table below this size is not worth a file of its own in a sorted level.
+    var smallBytes: UInt64 { min(UInt64(tableBytes), levelBaseBytes) / 8 }
+
     /// Where compaction cuts its outputs in a tree of `total` bytes: a quarter of the tables that
     /// may be open would hold them. The rest is for tables that are not full, for those written
     /// when the tree was smaller, and for level 0.

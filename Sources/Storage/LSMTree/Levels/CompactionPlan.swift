@@ -5,7 +5,7 @@ struct CompactionPlan: Sendable, Equatable {
     enum Work: Sendable, Equatable {
         /// Merge the inputs into new tables of the output level.
         case merge
-        /// Put the single input into the output level as it is.
+        /// Put the inputs into the output level as they are.
         case move
         /// Drop the inputs unread: nothing in them can be seen any more.
         case drop
@@ -15,7 +15,8 @@ struct CompactionPlan: Sendable, Equatable {
 
     /// Why it was picked; for statistics and tests.
     enum Reason: Sendable, Equatable {
-        case expired, covered, levelZero, size, requested, tombstones, elision, count, reads
+        case expired, covered, levelZero, size, requested, deadBytes, tombstones, elision, count,
+            reads
     }
 
     var keyspace: Int
@@ -31,7 +32,7 @@ struct CompactionPlan: Sendable, Equatable {
     var tableBytes: Int
 
     /// Bytes of all tables that take part.
-    var bytes: UInt64 { (inputs + outputs).reduce(0) { $0 + $1.bytes } }
+    var bytes: UInt64 { inputs.bytes + outputs.bytes }
 
     /// True for one that may write tables.
     var isWriting: Bool { work != .move && work != .drop }

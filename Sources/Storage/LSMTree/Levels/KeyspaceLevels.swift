@@ -8,13 +8,18 @@ struct KeyspaceLevels: Sendable {
     private(set) var tombstones: [RangeTombstoneSet?]
     /// The metadata alone, for picking.
     private(set) var shape = LevelShape()
-    /// Sorted runs in level 0: a key is in at most one of the tables that an ingest brought, and
-    /// those share their highest sequence, which no two flushed tables do.
-    private(set) var levelZeroRuns = 0
 
     init() {
         levels = Array(repeating: [], count: TreeOptions.levelCount)
         tombstones = Array(repeating: nil, count: TreeOptions.levelCount)
+    }
+
+    /// The tables that may hide rows of `table`, which stands on `level`, youngest first. Those in
+    /// quarantine are left out.
+    func younger(than table: TableHandle, on level: Int) -> YoungerTables {
+        let above = levels[...level].joined().prefix { $0 !== table }
+        return YoungerTables(
+            all: above.filter { !$0.health.isBad && $0.metadata.overlaps(table.metadata) })
     }
 
     /// Removes and adds tables and brings every level into order.
@@ -28,7 +33,7 @@ struct KeyspaceLevels: Sendable {
                 levels[level].filter { !remove.contains($0.metadata.fileID) } + additions
             sort(level)
             if level > 0 { tombstones[level] = Self.concatenate(levels[level]) }
-            noteChange(level)
+            shape.set(level, levels[level].map(\.metadata))
         }
     }
 
@@ -37,7 +42,7 @@ struct KeyspaceLevels: Sendable {
         for item in add { levels[item.level].append(item.table) }
         for level in levels.indices {
             sort(level)
-            noteChange(level)
+            shape.set(level, levels[level].map(\.metadata))
             if level == 0 { continue }
             for (left, right) in zip(levels[level], levels[level].dropFirst())
             where !left.metadata.endsBefore(right.metadata.smallest) {
@@ -46,15 +51,6 @@ struct KeyspaceLevels: Sendable {
             tombstones[level] = Self.concatenate(levels[level])
         }
         return nil
-    }
-
-    private mutating func noteChange(_ level: Int) {
-        shape.set(level, levels[level].map(\.metadata))
-        if level > 0 { return }
-        let tables = levels[0].map(\.metadata.properties.maxSequence)
-        levelZeroRuns = zip(tables, tables.dropFirst()).reduce(min(1, tables.count)) { sum, pair in
-            pair.0 == pair.1 ? sum : sum + 1
-        }
     }
 
     private mutating func sort(_ level: Int) {

@@ -8,6 +8,9 @@ struct LevelShape: Sendable, Equatable {
     /// Level 0: newest first. Below: ascending and disjoint.
     private(set) var levels: [[TableMetadata]]
     private var sizes: [UInt64]
+    /// Sorted runs in level 0: a key is in at most one of the tables that an ingest brought, and
+    /// those share their highest sequence, which no two flushed tables do.
+    private(set) var levelZeroRuns: Int = 0
 
     static let last = TreeOptions.levelCount - 1
 
@@ -24,8 +27,9 @@ struct LevelShape: Sendable, Equatable {
 
     /// Changes what a level holds.
     mutating func set(_ level: Int, _ tables: [TableMetadata]) {
-        sizes[level] = tables.reduce(0) { $0 + $1.bytes }
+        sizes[level] = tables.bytes
         levels[level] = tables
+        if level == 0 { levelZeroRuns = Set(tables.map(\.properties.maxSequence)).count }
     }
 
     /// Bytes of all tables of a level.

@@ -18,6 +18,9 @@ struct Rewriter {
     let horizon: UInt64
     /// Everything that may be older than the rows.
     var older: OlderTables
+    /// The same tables, if their filters are to be asked whether a delete hides anything. That may
+    /// read the disk, so it is done only where scans have suffered from the deletes.
+    var filtered: [TableHandle]?
 
     /// Moves `cursor` to the first row.
     static func start(_ cursor: inout MergeCursor) throws(TableError) {
@@ -41,7 +44,9 @@ struct Rewriter {
             let row = cursor.row.pointee
             left &-= row.internalKey.count &+ row.value.count
             if row.isDelete {
-                if older.mayHold(row.userKey) { try output.add(row.internalKey, row.value) }
+                if older.mayHold(row.userKey), passesFilters(row.userKey) {
+                    try output.add(row.internalKey, row.value)
+                }
             } else if options.isExpiring, isExpired(row.value) {
                 if older.mayHold(row.userKey) {
                     let delete = InternalKey.make(
@@ -55,6 +60,13 @@ struct Rewriter {
         }
         try output.finish()
         return true
+    }
+
+    private func passesFilters(_ key: UnsafeRawBufferPointer) -> Bool {
+        filtered?.contains { table in
+            table.metadata.spans(key)
+                && (table.health.isBad || (try? table.reader.mayContain(userKey: key)) ?? true)
+        } ?? true
     }
 
     private func add(_ key: [UInt8], _ output: TableOutput) throws(TableError) {
@@ -84,17 +96,19 @@ struct OlderTables {
         positions = Array(repeating: 0, count: self.levels.count)
     }
 
-    /// Everything below a level.
-    init(_ shape: LevelShape, below level: Int) {
-        self.init(loose: [], levels: Array(shape.levels[(level + 1)...]))
+    /// Everything that is older than the output of a plan.
+    init(_ shape: LevelShape, below plan: CompactionPlan) {
+        let last = plan.inputs.last?.fileID
+        let loose = plan.outputLevel == 0 ? shape.levels[0].drop { $0.fileID != last } : []
+        self.init(
+            loose: Array(loose.dropFirst()), levels: Array(shape.levels[(plan.outputLevel + 1)...]))
     }
+
+    var isEmpty: Bool { loose.isEmpty && levels.isEmpty }
 
     /// True when one of the tables spans `key`. Keys must ascend from call to call.
     mutating func mayHold(_ key: UnsafeRawBufferPointer) -> Bool {
-        for table in loose
-        where !table.endsBefore(key) && KeyOrder.compare(table.smallest, key) <= 0 {
-            return true
-        }
+        for table in loose where table.spans(key) { return true }
         for index in levels.indices {
             let tables = levels[index]
             var position = positions[index]

@@ -20,6 +20,10 @@ final class TableHandle: Sendable {
     private let graveyard: Graveyard
     private let isObsolete = Atomic<Bool>(false)
     private let purged: Atomic<SequenceNumber> = Atomic(0)
+    /// What the last look at a sample of its rows has found.
+    let sample: Mutex<TableSample> = Mutex(TableSample())
+    /// How many of its deletes scans have stepped over.
+    let deadSteps: Atomic<UInt64> = Atomic(0)
 
     init(
         summary: TableSummary, reader: TableReader, health: TableHealth, file: (any File)?,
@@ -53,10 +57,21 @@ final class TableHandle: Sendable {
         set { purged.store(newValue, ordering: .relaxed) }
     }
 
+    /// The kind and the sequence of the table's row for `key`.
+    func find(_ key: UnsafeRawBufferPointer) throws(TableError) -> (
+        kind: RowKind, sequence: SequenceNumber
+    )? {
+        let epochGuard = cache.gate.enter()
+        defer { cache.gate.leave(epochGuard) }
+        return try reader.find(
+            userKey: key, hash: TableReader.filterHash(key), at: InternalKey.sequenceMax, epochGuard
+        ).map { ($0.kind, $0.sequence) }
+    }
+
     /// Says that a durable manifest no longer lists the table.
     func markObsolete() {
         isObsolete.store(true, ordering: .releasing)
-        graveyard.expect(bytes: metadata.bytes)
+        graveyard.expect(fileID: metadata.fileID, bytes: metadata.bytes)
     }
 
     /// Throws what was found wrong with the table, if anything was.
@@ -69,7 +84,7 @@ final class TableHandle: Sendable {
         bounds.deallocate()
         if salvaged == nil { file?.close() }
         if isObsolete.load(ordering: .acquiring) {
-            graveyard.bury(fileID: metadata.fileID, bytes: metadata.bytes, cache: cache)
+            graveyard.bury(fileID: metadata.fileID, cache: cache)
         }
     }
 }
@@ -121,8 +136,10 @@ final class TableHealth: Sendable {
 final class TableAlarm: Sendable {
     enum Finding {
         case corrupt(fileID: UInt64, TableError)
-        /// Reads have loaded so much of a table that a compaction may be due.
+        /// Reads have spent so much on a table that a compaction may be due.
         case loads
+        /// Scans have stepped over so many deletes of the memtable that a cut is due.
+        case deadRows
     }
 
     /// A closure in a struct: a mutex over a bare closure wraps it anew at every access.
@@ -157,63 +174,4 @@ struct TableBounds: @unchecked Sendable {
     }
 
     func deallocate() { memory.deallocate() }
-}
-
-/// Table files that are no part of the tree any more.
-package struct ObsoleteFiles: Equatable, Sendable {
-    /// How many.
-    package var files = 0
-    /// Their bytes.
-    package var bytes: UInt64 = 0
-}
-
-/// Removes files on the install lane, whoever let go of them last: a reader must not wait for the
-/// disk, and must not fail when a removal does.
-final class Graveyard: Sendable {
-    private let fileSystem: any FileSystem
-    private let directory: String
-    private let lane: any Lane
-    private let isClosed = Atomic<Bool>(false)
-    /// Files that no manifest lists any more and that are still there.
-    private let obsolete = Mutex(ObsoleteFiles())
-
-    init(fileSystem: any FileSystem, directory: String, lane: any Lane) {
-        self.fileSystem = fileSystem
-        self.directory = directory
-        self.lane = lane
-    }
-
-    /// Ends removals: the lane stops. What is left is removed at the next open.
-    func close() {
-        isClosed.store(true, ordering: .releasing)
-    }
-
-    /// Files that wait for their readers, or for the lane, to be removed; and those whose removal
-    /// failed.
-    var waiting: ObsoleteFiles { obsolete.withLock { $0 } }
-
-    /// A file of so many bytes will be buried when its readers are gone.
-    func expect(bytes: UInt64) {
-        obsolete.withLock { obsolete in
-            obsolete.files += 1
-            obsolete.bytes += bytes
-        }
-    }
-
-    func bury(fileID: UInt64, bytes: UInt64, cache: BlockCache) {
-        cache.removeAll(fileID: fileID)
-        if isClosed.load(ordering: .acquiring) { return }
-        lane.submit { [self] in
-            do throws(DiskError) {
-                try fileSystem.unlink(directory + "/" + TableName.make(fileID))
-            } catch {
-                // A file that stays is an orphan, and the next open removes it.
-                return
-            }
-            obsolete.withLock { obsolete in
-                obsolete.files -= 1
-                obsolete.bytes -= bytes
-            }
-        }
-    }
 }

@@ -41,6 +41,11 @@ struct TableMetadata: Sendable, Equatable {
         return order < 0 || (order == 0 && isLargestExclusive)
     }
 
+    /// True when `key` lies within the table's bounds.
+    func spans(_ key: UnsafeRawBufferPointer) -> Bool {
+        !endsBefore(key) && KeyOrder.compare(smallest, key) <= 0
+    }
+
     /// True when a row or tombstone of both may concern one key.
     func overlaps(_ other: TableMetadata) -> Bool {
         !endsBefore(other.smallest) && !other.endsBefore(smallest)
@@ -65,6 +70,11 @@ struct TableMetadata: Sendable, Equatable {
     func isExpired(at horizon: UInt64) -> Bool {
         properties.rangeDeletes == 0 && properties.rows > 0 && properties.maxExpiry <= horizon
     }
+}
+
+extension Sequence<TableMetadata> {
+    /// Bytes of all these tables.
+    var bytes: UInt64 { reduce(0) { $0 + $1.bytes } }
 }
 
 /// The key space that a group of tables spans.

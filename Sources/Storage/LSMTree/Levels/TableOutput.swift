@@ -11,6 +11,8 @@ final class TableOutput {
     private let usesZstd: Bool
     /// Nil: everything in one table.
     private let cutter: OutputCutter?
+    /// Keys that no table may reach across, descending.
+    private var borders: [[UInt8]]
     private let tombstones: [RangeTombstone]
     private var writer: TableWriter?
     private var file: (any File)?
@@ -22,16 +24,19 @@ final class TableOutput {
     private(set) var tables: [TableHandle] = []
     private var madeFiles: [UInt64] = []
 
-    /// - Parameter tombstones: disjoint and ascending, as ``RangeTombstoneSet/newestTombstones``.
+    /// - Parameters:
+    ///   - tombstones: disjoint and ascending, as ``RangeTombstoneSet/newestTombstones``.
+    ///   - borders: ascending keys at which a table must end, because another one starts there.
     init(
         _ store: TableStore, _ keyspace: KeyspaceOptions, tombstones: [RangeTombstone],
-        usesZstd: Bool = false, cutter: OutputCutter? = nil
+        usesZstd: Bool = false, cutter: OutputCutter? = nil, borders: [[UInt8]] = []
     ) {
         self.store = store
         self.keyspace = keyspace
         self.tombstones = tombstones
         self.usesZstd = usesZstd
         self.cutter = cutter
+        self.borders = borders.reversed()
     }
 
     /// Adds a row; keys ascend and differ.
@@ -39,6 +44,9 @@ final class TableOutput {
         _ internalKey: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer
     ) throws(TableError) {
         let userKey = InternalKey.userKey(internalKey)
+        while !borders.isEmpty, KeyOrder.compare(borders[borders.count - 1], userKey) <= 0 {
+            try finishTable(before: borders.removeLast())
+        }
         let size = writer?.finishedBytes ?? 0
         if let cutter, cutter.mustCut(before: userKey, tableBytes: size), writer != nil {
             try finishTable(before: [UInt8](userKey))
@@ -49,6 +57,7 @@ final class TableOutput {
 
     /// Finishes the last table. Files are synced, their directory is not.
     func finish() throws(TableError) {
+        while let border = borders.popLast() { try finishTable(before: border) }
         try finishTable(before: nil)
     }
 

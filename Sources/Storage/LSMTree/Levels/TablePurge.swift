@@ -1,4 +1,3 @@
-import Platform
 import SortedTable
 
 /// Takes out of one table the rows that younger tables hide, so that erased text leaves the disk.
@@ -15,7 +14,7 @@ final class TablePurge {
     }
 
     private let table: TableHandle
-    private let younger: [TableHandle]
+    private let younger: YoungerTables
     private let store: TableStore
     private let output: TableOutput
     /// Rows up to this sequence are known to hide nothing in the table.
@@ -28,13 +27,13 @@ final class TablePurge {
         _ store: TableStore, floor: SequenceNumber
     ) {
         let level = plan.inputLevel
-        let above = levels.levels[...level].joined().prefix { $0 !== table }
-        younger = above.filter { !$0.health.isBad && $0.metadata.overlaps(table.metadata) }
+        younger = levels.younger(than: table, on: level)
         (self.table, self.store, self.floor) = (table, store, floor)
         output = TableOutput(
             store, store.options.keyspaces[plan.keyspace], tombstones: table.metadata.tombstones,
             usesZstd: store.usesZstd && levels.shape.isLowest(level))
-        phase = .searching(younger.filter { $0.metadata.properties.maxSequence > floor }[...], nil)
+        let unsearched = younger.all.filter { $0.metadata.properties.maxSequence > floor }
+        phase = .searching(unsearched[...], nil)
     }
 
     /// Works through about `bytes` of rows, and calls `pause` between them. With the last of them,
@@ -58,7 +57,9 @@ final class TablePurge {
                     return output.tables
                 }
                 left -= rows.key.count + rows.value.count
-                if try !isHidden(rows.shown.pointee) { try output.add(rows.key, rows.value) }
+                if try younger.hider(of: rows.shown.pointee) == nil {
+                    try output.add(rows.key, rows.value)
+                }
                 try rows.next()
             }
             if before / Rewriter.stepBytes != left / Rewriter.stepBytes { pause() }
@@ -67,7 +68,7 @@ final class TablePurge {
     }
 
     /// True once one of the younger tables has turned out to be damaged.
-    var readsDamage: Bool { younger.contains { $0.health.isBad } }
+    var readsDamage: Bool { younger.all.contains { $0.health.isBad } }
 
     /// Removes what was written.
     func discard() { output.discard() }
@@ -99,7 +100,7 @@ final class TablePurge {
             return
         }
         left -= row.internalKey.count + row.value.count
-        if row.sequence > floor, let own = try find(row.userKey, in: table), own.isPut,
+        if row.sequence > floor, let own = try table.find(row.userKey), own.kind == .put,
             own.sequence < row.sequence
         {
             return try beginCopy()
@@ -120,33 +121,11 @@ final class TablePurge {
         return false
     }
 
-    private func find(
-        _ key: UnsafeRawBufferPointer, in handle: TableHandle
-    ) throws(TableError) -> (isPut: Bool, sequence: SequenceNumber)? {
-        let epochGuard = store.cache.gate.enter()
-        defer { store.cache.gate.leave(epochGuard) }
-        return try handle.reader.find(
-            userKey: key, hash: TableReader.filterHash(key), at: InternalKey.sequenceMax, epochGuard
-        ).map { ($0.kind == .put, $0.sequence) }
-    }
-
     // MARK: Copying
 
     private func beginCopy() throws(TableError) {
         let rows = TableIterator(table.reader, usesCache: false)
         try rows.seekToFirst()
         phase = .copying(rows)
-    }
-
-    private func isHidden(_ row: ShownRow) throws(TableError) -> Bool {
-        let key = row.userKey
-        for other in younger
-        where !other.metadata.endsBefore(key) && KeyOrder.compare(other.metadata.smallest, key) <= 0
-        {
-            let cover = other.tombstones?.newest(covering: key, at: InternalKey.sequenceMax) ?? 0
-            if cover > row.sequence { return true }
-            if try find(key, in: other)?.sequence ?? 0 > row.sequence { return true }
-        }
-        return false
     }
 }

@@ -22,6 +22,8 @@ final class Memtable: Sendable {
         /// Lets readers skip the lock when there are none.
         private let hasTombstones = Atomic<Bool>(false)
         private let rowCount = Atomic<Int>(0)
+        /// How many of its deletes scans have stepped over.
+        let deadSteps: Atomic<UInt64> = Atomic(0)
 
         init(_ options: KeyspaceOptions, arena: Arena, buckets: KeyBuckets, seed: UInt64) {
             listWriter = SkipListWriter(
@@ -82,6 +84,7 @@ final class Memtable: Sendable {
     /// The first sequence that may stand here.
     let firstSequence: SequenceNumber
     private let usedBytes = Atomic<Int>(0)
+    let clogged: Atomic<Bool> = Atomic(false)
 
     init(
         _ options: TreeOptions, firstSequence: SequenceNumber,
@@ -96,6 +99,9 @@ final class Memtable: Sendable {
 
     /// Bytes that rows took.
     var bytes: Int { usedBytes.load(ordering: .relaxed) }
+
+    /// True once scans have paid for a flush; see ``DeadRows``.
+    var isClogged: Bool { clogged.load(ordering: .acquiring) }
 
     /// Inserts the rows of `batch` with the sequences from `first` on.
     func insert(_ batch: WriteBatch, first: SequenceNumber, places: KeyspacePlaces) {

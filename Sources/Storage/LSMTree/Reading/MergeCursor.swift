@@ -74,6 +74,12 @@ struct MergeCursor: ~Copyable {
     @inline(__always)
     var row: UnsafeMutablePointer<ShownRow> { order[0].source.pointee.shown }
 
+    /// The table of the current row; nil if it is in a memtable.
+    var table: TableHandle? { order[0].source.pointee.table }
+
+    /// True when the current row is of the source that was added first.
+    var isOnYoungest: Bool { order[0].source == sources }
+
     /// Moves to the first row at or after a user key.
     mutating func seek(_ key: UnsafeRawBufferPointer) throws(TableError) {
         isForward = true

@@ -67,6 +67,9 @@ struct MergeSource {
         rows?.release()
     }
 
+    /// The table of the row that it stands on; nil for a memtable.
+    var table: TableHandle? { tables?[current].handle.takeUnretainedValue() }
+
     /// The place of the range delete that holds a key, or nil.
     @inline(__always)
     mutating func tombstone(covering key: UnsafeRawBufferPointer) -> Int? {

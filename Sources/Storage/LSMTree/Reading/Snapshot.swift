@@ -81,7 +81,8 @@ package final class Snapshot: Sendable {
                 at: sequence, lower: lower, upper: upper, prefix: prefix,
                 levels: view.keyspaces[place],
                 expiryHorizon: tree.options.keyspaces[place].isExpiring ? expiryHorizon : 0)
-            return TreeIterator(snapshot: self, cursor: cursor, lower: lower, upper: upper)
+            return TreeIterator(
+                snapshot: self, place: place, cursor: cursor, lower: lower, upper: upper)
         } catch {
             throw TreeError(error)
         }
@@ -114,6 +115,17 @@ package final class Snapshot: Sendable {
         withExtendedLifetime(self) {}
     }
 
+    /// Charges a bundle of steps to the source of the delete on which `cursor` stands.
+    @inline(never)
+    func chargeDeadRows(at cursor: borrowing MergeCursor, in place: Int) {
+        guard tree.options.compactsForReads else { return }
+        if let table = cursor.table {
+            DeadRows.charge(table, tree.alarm)
+        } else if cursor.isOnYoungest {
+            DeadRows.charge(view.active.parts[place], of: view.active, tree.alarm)
+        }
+    }
+
     func tables(of keyspace: Keyspace) -> KeyspaceLevels { view.keyspaces[tree.places[keyspace]] }
 
     /// The same moment with other tables in one keyspace, for a ``Salvage``.
@@ -144,11 +156,13 @@ final class TreeContext: Sendable {
     let options: TreeOptions
     let places: KeyspacePlaces
     let gate: EpochGate
+    let alarm: TableAlarm
     let stamps: WriteStamps = WriteStamps()
 
-    init(options: TreeOptions, gate: EpochGate) {
+    init(options: TreeOptions, gate: EpochGate, alarm: TableAlarm) {
         self.options = options
         self.gate = gate
+        self.alarm = alarm
         places = KeyspacePlaces(options)
     }
 }

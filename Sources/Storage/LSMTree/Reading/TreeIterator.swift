@@ -6,18 +6,23 @@ import SortedTable
 /// by one thread at a time.
 package final class TreeIterator {
     private let snapshot: Snapshot
+    /// The keyspace's place in the options.
+    private let place: Int
     // Unchecked here and below: a check at run time for every look at a row costs a fifth of a
     // scan, and nothing that moves the cursor comes back to this object.
     @exclusivity(unchecked) private var cursor: MergeCursor
     private let lower: [UInt8]
     private let upper: [UInt8]?
+    @exclusivity(unchecked) private var deadSteps: UInt64 = 0
     /// True when the iterator stands on a row.
     @exclusivity(unchecked) package private(set) var isValid = false
 
     init(
-        snapshot: Snapshot, cursor: consuming MergeCursor, lower: [UInt8], upper: [UInt8]?
+        snapshot: Snapshot, place: Int, cursor: consuming MergeCursor, lower: [UInt8],
+        upper: [UInt8]?
     ) {
         self.snapshot = snapshot
+        self.place = place
         self.cursor = cursor
         self.lower = lower
         self.upper = upper
@@ -127,6 +132,10 @@ package final class TreeIterator {
             if !row.pointee.isDelete {
                 isValid = true
                 return
+            }
+            deadSteps &+= 1
+            if deadSteps % DeadRows.stepsPerCharge == 0 {
+                snapshot.chargeDeadRows(at: cursor, in: place)
             }
             try cursor.advance()
         }

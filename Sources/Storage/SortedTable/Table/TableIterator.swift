@@ -165,6 +165,17 @@ package final class TableIterator {
         }
     }
 
+    /// Moves to the first row of the last data block that starts at or before a byte of the file.
+    package func seek(offset: UInt64) throws(TableError) {
+        shown.pointee.isValid = false
+        let partitions = 0..<reader.root.rowCount
+        guard let last = partitions.last else { return }
+        try enterPartition(partitions.first { reader.end(of: $0) > offset } ?? last)
+        guard let index else { return }
+        setEntry((0..<index.rowCount).last { index.handle($0).offset <= offset } ?? 0)
+        if try enterBlock() { showRow(0) }
+    }
+
     // MARK: Steps
 
     /// Moves to the following row.

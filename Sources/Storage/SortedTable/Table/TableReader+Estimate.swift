@@ -23,7 +23,7 @@ extension TableReader {
     }
 
     /// Where the index block of a partition ends, which is its last block.
-    private func end(of partition: Int) -> UInt64 {
+    func end(of partition: Int) -> UInt64 {
         let handle = root.handle(partition)
         return min(handle.offset &+ handle.totalBytes, bytes)
     }

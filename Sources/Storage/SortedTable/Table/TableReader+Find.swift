@@ -71,6 +71,18 @@ extension TableReader {
         return try body(hit.kind, hit.sequence, hit.value)
     }
 
+    /// False when no row has this user key, as far as the filter knows. It reads no data block.
+    package func mayContain(userKey: UnsafeRawBufferPointer) throws(TableError) -> Bool {
+        let partition = root.lowerBound(userKey, .max)
+        guard partition < root.rowCount else { return false }
+        let filter = root.handle(partition, part: 1)
+        if filter.bytes == 0 { return true }
+        let epochGuard = cache.gate.enter()
+        defer { cache.gate.leave(epochGuard) }
+        return BloomFilter.mayContain(
+            try block(filter, .filter, epochGuard), BloomFilter.hash(userKey))
+    }
+
     /// False when no row has a user key that starts with `prefix`, as far as the prefix filter
     /// knows: it knows the first ``TableProperties/filterPrefixLength`` bytes. Range tombstones
     /// are not considered.

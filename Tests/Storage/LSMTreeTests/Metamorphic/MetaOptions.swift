@@ -46,6 +46,7 @@ struct MetaOptions: CustomStringConvertible {
         (options.isCompressed, options.allowsZstd) = pick([
             (false, false), (true, false), (true, true),
         ])
+        options.reclaimsSpace = pick([false, true, true])
         return options
     }
 
@@ -59,7 +60,7 @@ struct MetaOptions: CustomStringConvertible {
                 + ", base \(options.levelBaseBytes) × \(options.levelFanOut)"
                 + ", grandparents \(options.grandparentTables)"
                 + ", manifest \(options.manifestBytes), lz4 \(options.isCompressed)"
-                + ", zstd \(options.allowsZstd)"
+                + ", zstd \(options.allowsZstd), reclaims \(options.reclaimsSpace)"
         }.joined(separator: "\n    ")
     }
 }
