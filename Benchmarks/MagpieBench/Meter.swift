@@ -160,28 +160,3 @@ struct Meter {
         return "\(name ?? "unknown processor"), \(cores) cores"
     }
 }
-
-/// Waits for stores to come to rest.
-enum Quiet {
-    /// Returns when `isQuiet` has been true ten times in a row, a few milliseconds apart: between
-    /// two background jobs a store looks quiet for a moment.
-    static func wait(_ isQuiet: () -> Bool) {
-        var times = 0
-        while times < 10 {
-            times = isQuiet() ? times + 1 : 0
-            Pause.milliseconds(5)
-        }
-    }
-
-    /// Returns when the process has used hardly any processor for 150 ms.
-    static func waitForIdleProcess() {
-        var times = 0
-        var last = Meter.cpuSeconds()
-        while times < 3 {
-            Pause.milliseconds(50)
-            let now = Meter.cpuSeconds()
-            times = now - last < 0.002 ? times + 1 : 0
-            last = now
-        }
-    }
-}

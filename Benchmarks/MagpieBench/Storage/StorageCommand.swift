@@ -34,6 +34,9 @@ struct StorageCommand: ParsableCommand {
             """)
     var scale = ScaleName.quick
 
+    @Option(help: "Interleaved runs, instead of the scale's; figures are their medians.")
+    var runs: Int?
+
     @Flag(help: "One JSON object per result and line instead of tables; goals follow.")
     var json = false
 
@@ -58,6 +61,7 @@ struct StorageCommand: ParsableCommand {
 
     func validate() throws {
         try validating { _ = try (Workload.parse(workloads), EngineKind.parse(engines)) }
+        guard (1...100).contains(runs ?? 1) else { throw ValidationError("--runs: from 1 to 100") }
     }
 
     func run() throws {
@@ -73,8 +77,10 @@ struct StorageCommand: ParsableCommand {
         // Before the measuring rather than after it.
         if let html { try Files.write("", to: html) }
         let bodies = try MessageBodies(corpus: corpus, seed: seed)
+        var scale = scale.scale
+        scale.runs = runs ?? scale.runs
         let run = StorageRun(
-            workloads: try Workload.parse(workloads), engines: kinds, scale: scale.scale,
+            workloads: try Workload.parse(workloads), engines: kinds, scale: scale,
             directory: directory, bodies: bodies, seed: seed)
         let results = try run.perform()
         let table = ResultTable(

@@ -3,20 +3,20 @@
     import CLevelDB
 
     /// LevelDB through its C interface, checksums verified on every read.
-    // `database` changes only in `settle`, when no other thread is at work; LevelDB allows every
-    // other call used here from any thread.
+    // The handles are made by init; LevelDB allows every call used here from any thread.
     final class LevelEngine: CEngine, @unchecked Sendable {
         static let library = "leveldb"
         static let version = "LevelDB \(leveldb_major_version()).\(leveldb_minor_version())"
+        private static let levels: Int = 7
 
-        private(set) var database: OpaquePointer
+        let directory: String
+        let database: OpaquePointer
         let asyncWrites: OpaquePointer
         let syncWrites: OpaquePointer
         private let reads: OpaquePointer
         private let options: OpaquePointer
         private let cache: OpaquePointer
         private let filter: OpaquePointer
-        private let directory: String
         /// Of the one thread that puts.
         private let batch: OpaquePointer
 
@@ -39,13 +39,8 @@
             reads = try Self.orThrow(leveldb_readoptions_create())
             leveldb_readoptions_set_verify_checksums(reads, 1)
             batch = try Self.orThrow(leveldb_writebatch_create())
-            database = try Self.open(directory, options)
-        }
-
-        private static func open(
-            _ directory: String, _ options: OpaquePointer
-        ) throws -> OpaquePointer {
-            try orThrow(Self.checked { leveldb_open(options, directory, $0) })
+            database = try Self.orThrow(
+                Self.checked { [options] in leveldb_open(options, setup.directory, $0) })
         }
 
         static func free(_ pointer: UnsafeMutableRawPointer) { leveldb_free(pointer) }
@@ -74,21 +69,22 @@
             LevelWriter(self, batch: try Self.orThrow(leveldb_writebatch_create()))
         }
 
-        /// LevelDB has neither bounds nor a seek backwards: to the first row behind the page, and
-        /// back from there.
-        func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]] {
+        /// LevelDB has no bounds, so each key is compared with the end of the page.
+        func page(
+            _ conversation: ConversationName, _ seqs: Range<UInt64>,
+            _ visit: (UnsafeRawBufferPointer) -> Void
+        ) throws {
             let cursor = try self.rows()
             conversation.entryKey(seqs.lowerBound).withUnsafeBytes { cursor.seek($0) }
-            var values: [[UInt8]] = []
-            values.reserveCapacity(seqs.count)
+            var count = 0
             conversation.entryKey(seqs.upperBound).withUnsafeBytes { upper in
                 while cursor.isValid, OrderedKey.less(cursor.key, upper) {
-                    values.append(cursor.value)
-                    if values.count == seqs.count { break }
+                    visit(cursor.value)
+                    count += 1
+                    if count == seqs.count { break }
                     cursor.next()
                 }
             }
-            return values
         }
 
         func scan(
@@ -124,11 +120,9 @@
         /// Not told.
         var blockReads: UInt64? { nil }
 
-        /// There is no flush: opening again turns the log into tables.
-        func flush() throws {
-            leveldb_close(database)
-            database = try Self.open(directory, options)
-        }
+        /// There is no such call, but compacting a range without keys does nothing else. Opening
+        /// the store again would make LevelDB replay its log and lose its caches.
+        func flush() { leveldb_compact_range(database, "", 0, "", 0) }
 
         func checkpoint(to directory: String) throws {
             throw EngineError("leveldb: there are no checkpoints")
@@ -136,10 +130,18 @@
 
         func compact() { leveldb_compact_range(database, nil, 0, nil, 0) }
 
-        /// When background work ends is not told: the process has used no time for a while then.
-        func settle() throws {
-            try flush()
-            Quiet.waitForIdleProcess()
+        /// LevelDB does not tell. While it works, its directory has tables that no level lists:
+        /// outputs that are being written, or inputs that are being removed.
+        var isIdle: Bool {
+            let listed = (0..<Self.levels).reduce(0) { count, level in
+                guard
+                    let text = leveldb_property_value(
+                        database, "leveldb.num-files-at-level\(level)")
+                else { return count }
+                defer { leveldb_free(text) }
+                return count + (Int(String(cString: text)) ?? 0)
+            }
+            return listed == Meter.tables(in: directory).count
         }
 
         func close() {
@@ -196,13 +198,17 @@
         func previous() { leveldb_iter_prev(iterator) }
         var isValid: Bool { leveldb_iter_valid(iterator) != 0 }
 
-        var rowBytes: Int { copy(of: key.baseAddress, key.count).count + value.count }
+        var rowBytes: Int {
+            let (key, value) = (key, value)
+            return copy(of: key.baseAddress, key.count).count
+                + copy(of: value.baseAddress, value.count).count
+        }
 
-        /// A copy of the row's value. Only when valid.
-        var value: [UInt8] {
+        /// The row's value; lives until the cursor moves. Only when valid.
+        var value: UnsafeRawBufferPointer {
             var count = 0
             let value = leveldb_iter_value(iterator, &count)
-            return copy(of: value, count)
+            return UnsafeRawBufferPointer(start: value, count: count)
         }
 
         /// The row's key; lives until the cursor moves. Only when valid.

@@ -11,10 +11,12 @@ import SortedTable
 /// a message is logged once and its three rows are made at apply, as in a node. What a node does
 /// beside storage (rules, sessions) is left out.
 final class MagpieEngine: StorageEngine {
+    let directory: String
     private let store: Store
     private var tree: Tree { store.tree }
 
     init(_ setup: EngineSetup) throws {
+        directory = setup.directory
         var tree = TreeOptions(keyspaces: setup.layout == .chat ? KeySchema.all : [.store])
         let buffers = 1 + tree.frozenMemtablesMax
         tree.sizeForNode(
@@ -48,14 +50,14 @@ final class MagpieEngine: StorageEngine {
 
     func makeWriter() -> MagpieWriter { MagpieWriter(store.committer) }
 
-    func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]] {
-        var values: [[UInt8]] = []
-        values.reserveCapacity(seqs.count)
+    func page(
+        _ conversation: ConversationName, _ seqs: Range<UInt64>,
+        _ visit: (UnsafeRawBufferPointer) -> Void
+    ) throws {
         try tree.snapshot().scan(.entries, prefix: conversation.prefix, numbers: seqs) { _, value in
-            values.append(Array(value))
+            visit(value)
             return true
         }
-        return values
     }
 
     func scan(
@@ -115,16 +117,13 @@ final class MagpieEngine: StorageEngine {
         for keyspace in [Keyspace.entries, .dedup, .conversations] {
             tree.requestCompaction(keyspace)
         }
-        tree.waitForQuiet()
     }
 
     /// Misses of the block cache by any thread; a compaction adds only its index blocks.
     var blockReads: UInt64? { tree.statistics.cache.misses }
 
-    func settle() throws {
-        try flush()
-        tree.waitForQuiet()
-    }
+    /// The tree is quiet once a merge is installed, but another lane removes the merge's inputs.
+    var isIdle: Bool { tree.isQuiet && tree.garbage.obsolete.files == 0 }
 
     func close() { store.close() }
 }

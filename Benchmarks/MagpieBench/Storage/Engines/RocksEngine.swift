@@ -12,6 +12,7 @@
         private static let knownVersion = Mutex<String?>(nil)
         private static let levels: Int32 = 7
 
+        let directory: String
         let database: OpaquePointer
         let asyncWrites: OpaquePointer
         let syncWrites: OpaquePointer
@@ -22,14 +23,14 @@
         private let batch: OpaquePointer
 
         init(_ setup: EngineSetup, isTuned: Bool, usesZstd: Bool = false) throws {
-            let directory = setup.directory
+            directory = setup.directory
             let handles = Self.makeOptions(setup, isTuned: isTuned)
             if usesZstd {
                 rocksdb_options_set_bottommost_compression(handles, Int32(rocksdb_zstd_compression))
             }
             options = handles
             self.isTuned = isTuned
-            database = try Self.orThrow(Self.checked { rocksdb_open(handles, directory, $0) })
+            database = try Self.orThrow(Self.checked { rocksdb_open(handles, setup.directory, $0) })
             asyncWrites = try Self.orThrow(rocksdb_writeoptions_create())
             syncWrites = try Self.orThrow(rocksdb_writeoptions_create())
             reads = try Self.orThrow(rocksdb_readoptions_create())
@@ -122,11 +123,14 @@
         }
 
         /// A bound ends the walk.
-        func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]] {
+        func page(
+            _ conversation: ConversationName, _ seqs: Range<UInt64>,
+            _ visit: (UnsafeRawBufferPointer) -> Void
+        ) throws {
             let (lower, upper) = (
                 conversation.entryKey(seqs.lowerBound), conversation.entryKey(seqs.upperBound)
             )
-            return try upper.withUnsafeBytes { upper in
+            try upper.withUnsafeBytes { upper in
                 let options = try Self.orThrow(rocksdb_readoptions_create())
                 defer { rocksdb_readoptions_destroy(options) }
                 rocksdb_readoptions_set_verify_checksums(options, 1)
@@ -139,16 +143,15 @@
                 let iterator = try Self.orThrow(rocksdb_create_iterator(database, options))
                 defer { rocksdb_iter_destroy(iterator) }
                 lower.withUnsafeBytes { rocksdb_iter_seek(iterator, $0.chars, $0.count) }
-                var values: [[UInt8]] = []
-                values.reserveCapacity(seqs.count)
+                var count = 0
                 while rocksdb_iter_valid(iterator) != 0 {
-                    var count = 0
-                    let value = rocksdb_iter_value(iterator, &count)
-                    values.append(copy(of: value, count))
-                    if values.count == seqs.count { break }
+                    var bytes = 0
+                    let value = rocksdb_iter_value(iterator, &bytes)
+                    visit(UnsafeRawBufferPointer(start: value, count: bytes))
+                    count += 1
+                    if count == seqs.count { break }
                     rocksdb_iter_next(iterator)
                 }
-                return values
             }
         }
 
@@ -159,17 +162,14 @@
             try Self.checked { rocksdb_flush(database, flush, $0) }
         }
 
-        func settle() throws {
-            try flush()
-            let names = [
+        /// A job counts as running until it has removed the files that it replaced.
+        var isIdle: Bool {
+            [
                 "rocksdb.num-running-compactions", "rocksdb.num-running-flushes",
                 "rocksdb.compaction-pending", "rocksdb.mem-table-flush-pending",
-            ]
-            Quiet.wait {
-                names.allSatisfy { name in
-                    var value: UInt64 = 0
-                    return rocksdb_property_int(database, name, &value) == 0 && value == 0
-                }
+            ].allSatisfy { name in
+                var value: UInt64 = 0
+                return rocksdb_property_int(database, name, &value) == 0 && value == 0
             }
         }
 

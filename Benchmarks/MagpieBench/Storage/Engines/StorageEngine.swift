@@ -6,6 +6,8 @@ protocol StorageEngine: AnyObject, Sendable {
     associatedtype Writer: ChatWriter
     associatedtype Rows: RowCursor
 
+    /// Where the store's files are.
+    var directory: String { get }
     /// Sets a key in the plain rows. Returns when the store has taken it, not when it is durable.
     func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws
     /// Copies the value of a key in the plain rows, and gives its bytes; nil when it is not there.
@@ -14,8 +16,12 @@ protocol StorageEngine: AnyObject, Sendable {
     func rows() throws -> Rows
     /// A writer of messages, for one thread.
     func makeWriter() throws -> Writer
-    /// Copies of the values of some entries, ascending. A program knows the seqs from the head.
-    func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]]
+    /// Lends the values of some entries to `visit`, ascending. A program knows the seqs from the
+    /// head.
+    func page(
+        _ conversation: ConversationName, _ seqs: Range<UInt64>,
+        _ visit: (UnsafeRawBufferPointer) -> Void
+    ) throws
     /// Reads entries forwards from a conversation's first key on, across conversations; each row's
     /// key, without its keyspace, goes to `visit`.
     func scan(
@@ -31,18 +37,60 @@ protocol StorageEngine: AnyObject, Sendable {
     var blockReads: UInt64? { get }
     /// Returns when every put is visible.
     func drain() throws
-    /// Rewrites the chat rows so that nothing removed is left in tables. What is in memory must be
-    /// flushed.
+    /// Begins to merge all tables of chat rows, so that nothing removed is left in them. Returns at
+    /// once or when it is done.
     func compact() throws
     /// Begins to move rows in memory to tables. Returns at once or when it is done.
     func flush() throws
     /// Makes a second store of what is there now, by hard links, in a directory that does not
     /// exist. Only where ``EngineKind/hasCheckpoints``.
     func checkpoint(to directory: String) throws
-    /// Returns when rows in memory are in tables and no background work is left.
-    func settle() throws
+    /// True when no flush or compaction runs or is due, and no replaced table awaits its removal.
+    var isIdle: Bool { get }
     /// Gives everything back but the files.
     func close()
+}
+
+extension StorageEngine {
+    /// Copies of the values of some entries, ascending.
+    func page(_ conversation: ConversationName, _ seqs: Range<UInt64>) throws -> [[UInt8]] {
+        var values: [[UInt8]] = []
+        values.reserveCapacity(seqs.count)
+        try page(conversation, seqs) { values.append(copy(of: $0.baseAddress, $0.count)) }
+        return values
+    }
+
+    /// Waits until the store has been idle and its files unchanged for 50 ms: between two
+    /// background jobs it looks idle for a moment.
+    ///
+    /// - Returns: the reading of ``Meter/now()`` at which the rest began.
+    @discardableResult
+    func waitForRest() throws -> UInt64 {
+        let start = Meter.now()
+        var (files, since): ([UInt64]?, UInt64) = (nil, start)
+        while Meter.now() - start < 600_000_000_000 {
+            let now = Meter.now()
+            let found = isIdle ? Meter.files(of: directory).map(\.bytes) : nil
+            if found == nil || found != files { (files, since) = (found, now) }
+            if now - since >= 50_000_000 { return since }
+            Pause.milliseconds(5)
+        }
+        throw EngineError("the store in \(directory) has not come to rest in ten minutes")
+    }
+
+    /// Moves the rows in memory to tables, and then does as ``waitForRest()``.
+    @discardableResult
+    func settle() throws -> UInt64 {
+        try flush()
+        return try waitForRest()
+    }
+
+    /// Settles and merges all tables, so that no later workload pays for what was written so far.
+    func settleAndCompact() throws {
+        try settle()
+        try compact()
+        try waitForRest()
+    }
 }
 
 /// Appends messages: each is one atomic batch over entries, dedup and the conversation's head.
@@ -117,7 +165,7 @@ enum StoreLayout: Sendable {
 /// Versions that results state.
 enum Versions {
     /// Of the benchmark: raised when a workload's meaning changes.
-    static let bench = "3.0.0"
+    static let bench = "4.0.0"
     /// Of the storage under test.
     static let magpie = Release.version
 }

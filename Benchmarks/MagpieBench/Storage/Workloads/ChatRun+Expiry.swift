@@ -1,11 +1,10 @@
 import Bytes
-import Platform
 import Synchronization
 
 /// Three of ten conversations are dropped; what they leave behind.
 extension ChatRun {
     /// What was dropped.
-    struct Dropped {
+    private struct Dropped {
         /// Conversations in the order of their keys.
         let order: [Int]
         /// Places in `order`.
@@ -13,23 +12,16 @@ extension ChatRun {
         let isDropped: [Bool]
         /// Bytes of their entries and dedup rows.
         let bytes: Int
-        /// Bytes of tables before.
-        let tableBytes: UInt64
-        /// Bytes given to write calls before.
-        let meter: Meter
         let seconds: Double
     }
 
-    /// Drops conversations, once.
     private func drop() throws -> Dropped {
-        if let dropped { return dropped }
         var generator = SplitMix64(seed: seed &+ 13)
         let prefixes = (0..<scale.conversations).map { ConversationName(number: $0).prefix }
         let order = prefixes.indices.sorted { prefixes[$0].lexicographicallyPrecedes(prefixes[$1]) }
         let places = order.indices.shuffled(using: &generator).prefix(order.count * 3 / 10)
         var isDropped = [Bool](repeating: false, count: order.count)
-        let tableBytes = Meter.tableBytes(directory)
-        let meter = Meter(directory)
+        let start = Meter.now()
         for place in places {
             isDropped[order[place]] = true
             try engine.drop(ConversationName(number: order[place]))
@@ -37,11 +29,9 @@ extension ChatRun {
         try engine.drain()
         let bytes = places.reduce(0) { $0 + loadedBytes[order[$1]] }
         liveBytes.subtract(bytes, ordering: .relaxed)
-        let made = Dropped(
+        return Dropped(
             order: order, places: Array(places), isDropped: isDropped, bytes: bytes,
-            tableBytes: tableBytes, meter: meter, seconds: meter.reading.seconds)
-        dropped = made
-        return made
+            seconds: Double(Meter.now() - start) / 1e9)
     }
 
     /// 50 rows forward from the first key of a conversation that is gone: they are its neighbours',
@@ -88,43 +78,33 @@ extension ChatRun {
         }
     }
 
-    /// Waits until the tables are smaller by nine tenths of the share that was dropped: first on
-    /// the store's own account, then asked to compact.
+    /// Times the work that makes the tables smaller by nine tenths of the share that is dropped:
+    /// the drop, a flush with the merges that follow unasked, and a compaction if those fall short.
     func awaitSpace() throws -> Measurement {
+        let before = Double(Meter.tableBytes(directory))
+        let meter = Meter(directory)
         let dropped = try drop()
         let left = liveBytes.load(ordering: .relaxed)
-        let share = Double(dropped.bytes) / Double(max(1, dropped.bytes + left))
-        let target = UInt64(Double(dropped.tableBytes) * (1 - 0.9 * share))
-        let start = Meter.now()
-        try engine.flush()
-        let isBackUnasked = isBelow(target, within: scale.spaceSeconds)
-        let rest = Meter.tableBytes(directory)
-        let shrunk = Double(dropped.tableBytes) - Double(rest)
-        let due = Double(dropped.tableBytes) - Double(target)
-        let unasked = due > 0 ? min(1, max(0, shrunk / due)) : 1
-        var isBack = isBackUnasked
-        if !isBack {
-            try engine.compact()
-            isBack = isBelow(target, within: scale.spaceSeconds)
+        let due = before * 0.9 * Double(dropped.bytes) / Double(max(1, dropped.bytes + left))
+        func shareBack() -> Double {
+            min(1, max(0, (before - Double(Meter.tableBytes(directory))) / max(1, due)))
         }
-        let seconds = Double(Meter.now() &- start) / 1e9
-        let reading = dropped.meter.reading
+        var start = Meter.now()
+        var seconds = dropped.seconds + Double(try engine.settle() - start) / 1e9
+        let unasked = shareBack()
+        if unasked < 1 {
+            start = Meter.now()
+            try engine.compact()
+            seconds += Double(try engine.waitForRest() - start) / 1e9
+        }
+        let (reading, isBack) = (meter.reading, shareBack() == 1)
         var measurement = Measurement(
             .chatExpirySpace, name, operations: isBack ? dropped.bytes : 0, reading,
             seconds: seconds)
         if isBack { measurement.details["seconds until back"] = seconds }
-        measurement.details["share back unasked"] = isBackUnasked ? 1 : unasked
+        measurement.details["share back unasked"] = unasked
         measurement.details["bytes written per byte dropped"] =
             Double(reading.writtenBytes) / Double(max(1, dropped.bytes))
         return measurement
-    }
-
-    private func isBelow(_ target: UInt64, within seconds: Double) -> Bool {
-        let end = Meter.now() &+ UInt64(seconds * 1e9)
-        while Meter.tableBytes(directory) > target {
-            if Meter.now() >= end { return false }
-            Pause.milliseconds(10)
-        }
-        return true
     }
 }

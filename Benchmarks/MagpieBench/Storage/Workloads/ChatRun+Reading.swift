@@ -4,13 +4,23 @@ import Synchronization
 
 /// Pages, and look-ups of dedup rows.
 extension ChatRun {
+    /// Pages from warm caches. Other pages are read first, so that it does not matter which
+    /// workload came before.
+    func hotPage(_ workload: Workload) throws -> Measurement {
+        _ = try page(workload, salt: 16) { $0 < scale.pages }
+        return try page(workload) { $0 < scale.pages }
+    }
+
     /// Pages for a time, with little of the data in memory.
     func coldPage() throws -> Measurement {
-        let end = Meter.now() &+ UInt64(scale.coldSeconds * 1e9)
-        return try beyondMemory { try page(.chatPageCold) { _ in Meter.now() < end } }
+        try beyondMemory {
+            let end = Meter.now() &+ UInt64(scale.coldSeconds * 1e9)
+            return try page(.chatPageCold) { _ in Meter.now() < end }
+        }
     }
 
     private func beyondMemory(_ measure: () throws -> Measurement) throws -> Measurement {
+        let tableBytes = Meter.tableBytes(directory)
         let group = scale.coldLimitBytes.flatMap { MemoryGroup(limitBytes: $0) }
         let dropper = group == nil ? PageCacheDropper(directory) : nil
         defer {
@@ -20,7 +30,7 @@ extension ChatRun {
         PageCacheDropper.drop(directory)
         var measurement = try measure()
         measurement.details["MiB of the control group"] = group.map { Double($0.limitBytes >> 20) }
-        measurement.details["MiB of tables"] = Double(Meter.tableBytes(directory) >> 20)
+        measurement.details["MiB of tables"] = Double(tableBytes >> 20)
         return measurement
     }
 
@@ -31,14 +41,23 @@ extension ChatRun {
     }
 
     /// The newest 50 rows of Zipf conversations, one after the other.
-    func page(_ workload: Workload, while goesOn: (Int) -> Bool) throws -> Measurement {
-        var generator = SplitMix64(seed: seed &+ 11)
+    private func page(
+        _ workload: Workload, salt: UInt64 = 11, while goesOn: (Int) -> Bool
+    ) throws -> Measurement {
+        var generator = SplitMix64(seed: seed &+ salt)
         var wrong = 0
         let measurement = try closedLoop(workload, while: goesOn) {
-            let conversation = zipf.next(&generator)
-            let seqs = page(of: conversation)
-            let values = try engine.page(ConversationName(number: conversation), seqs)
-            if values.count != seqs.count { wrong += 1 }
+            let number = zipf.next(&generator)
+            let (conversation, seqs) = (ConversationName(number: number), page(of: number))
+            var count = 0
+            if workload == .chatPageBorrowed {
+                try engine.page(conversation, seqs) { value in
+                    if value.count > ChatRowBuilder.headerBytes { count += 1 }
+                }
+            } else {
+                count = try engine.page(conversation, seqs).count
+            }
+            if count != seqs.count { wrong += 1 }
         }
         guard wrong == 0 else { throw EngineError("\(name): \(wrong) pages are not whole") }
         return measurement
@@ -52,9 +71,9 @@ extension ChatRun {
         var latencies = Latencies()
         let meter = Meter(directory)
         let blocks = engine.blockReads
-        let background = OpenLoop(streams: [appender], seconds: scale.openSeconds)
+        let background = OpenLoop(streams: [appender], seconds: scale.dedupSeconds)
         let start = Meter.now()
-        let end = start &+ UInt64(scale.openSeconds * 1e9)
+        let end = start &+ UInt64(scale.dedupSeconds * 1e9)
         var (count, wrong, last) = (0, 0, start)
         while last < end {
             let isThere = count % 100 == 0

@@ -28,8 +28,6 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
     private(set) var loadedBytes: [Int]
     /// The messages that were loaded last.
     private(set) var known: [Known] = []
-    /// What ``drop()`` did.
-    var dropped: Dropped?
     private let bodies: MessageBodies
 
     init(
@@ -70,7 +68,7 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
         }
     }
 
-    /// Knows of the messages that another process loaded.
+    /// Knows of the messages that were loaded before the store was opened.
     func noteLoaded(_ messages: Int) { forEachLoaded(messages) { _, _ in } }
 
     private func forEachLoaded(
@@ -96,7 +94,7 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
     func perform(_ workload: Workload) throws -> Measurement {
         switch workload {
         case .chatAppend1, .chatAppend8, .chatAppend64: try append(workload)
-        case .chatPage: try page(workload) { $0 < scale.pages }
+        case .chatPage, .chatPageBorrowed: try hotPage(workload)
         case .chatDedup: try dedup()
         case .chatMixed: try mixed(workload, pagesPerSecond: scale.rates.pages)
         case .checkpoint: try checkpoint()
@@ -124,6 +122,7 @@ final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
     }
 
     private func append(_ workload: Workload) throws -> Measurement {
+        try engine.settleAndCompact()
         let scheduler = ThreadScheduler()
         let lanes = (0..<workload.writers).map { scheduler.lane("writer-\($0)") }
         let shares = Mutex<[Share]>([])

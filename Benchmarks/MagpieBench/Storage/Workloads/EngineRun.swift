@@ -8,11 +8,12 @@ protocol EngineRun {
 }
 
 extension EngineRun {
-    /// Times one read after the other. `goesOn` is told how many are done.
+    /// Times one read after the other. `goesOn` is told how many are done. Processor time counts
+    /// until the merges that the reads have set off are over.
     @inline(__always)
     func closedLoop(
         _ workload: Workload, while goesOn: (Int) -> Bool, _ read: () throws -> Void
-    ) rethrows -> Measurement {
+    ) throws -> Measurement {
         var latencies = Latencies()
         let meter = Meter(directory)
         let blocks = engine.blockReads
@@ -23,8 +24,11 @@ extension EngineRun {
             count += 1
             latencies.recordLap(since: &last)
         }
-        var measurement = Measurement(workload, name, operations: count, meter.reading, latencies)
-        measurement.noteBlocks(from: blocks, to: engine.blockReads)
+        let (seconds, blocksAfter) = (meter.reading.seconds, engine.blockReads)
+        try engine.waitForRest()
+        var measurement = Measurement(
+            workload, name, operations: count, meter.reading, latencies, seconds: seconds)
+        measurement.noteBlocks(from: blocks, to: blocksAfter)
         return measurement
     }
 

@@ -107,12 +107,14 @@ struct PlainRun<Engine: StorageEngine>: EngineRun {
                 last = now
             }
         }
-        let reading = meter.reading
+        let (seconds, blocksAfter) = (meter.reading.seconds, engine.blockReads)
+        try engine.waitForRest()
         guard count == presentCount, bytes == count * (PlainKeys.bytes + PlainValues.bytes) else {
             throw EngineError("\(name): walked \(count) rows of \(presentCount)")
         }
-        var measurement = Measurement(workload, name, operations: count, reading, latencies)
-        measurement.noteBlocks(from: blocks, to: engine.blockReads)
+        var measurement = Measurement(
+            workload, name, operations: count, meter.reading, latencies, seconds: seconds)
+        measurement.noteBlocks(from: blocks, to: blocksAfter)
         return measurement
     }
 

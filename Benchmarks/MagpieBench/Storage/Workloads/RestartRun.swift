@@ -96,7 +96,6 @@ struct RestartRun<Engine: StorageEngine> {
                 try value.withUnsafeBytes { try engine.put(key, $0) }
             }
         }
-        try engine.drain()
         try engine.settle()
     }
 }

@@ -26,14 +26,12 @@ struct Scale: Sendable {
     let coldLimitBytes: Int?
     /// Seconds of cold pages at most.
     let coldSeconds: Double
-    /// Seconds that a store gets to give space back unasked, and as many when asked.
-    let spaceSeconds: Double
     /// Messages in the log and the memtable when a store is killed.
     let backlog: Int
     /// Tables of 1 MB when many are opened.
     let tables: Int
     /// Interleaved runs; the median counts.
-    let runs: Int
+    var runs: Int
 
     /// Arrivals a second in rows at a fixed rate, the same for all engines: what the slowest of
     /// them sustains.
@@ -65,29 +63,29 @@ struct Scale: Sendable {
         rates: Rates(
             reads: 500, seeks: 200, writes: 1_000, pages: 200, coldPages: 50, appends: 100,
             imports: 500),
-        coldMessages: 300, coldLimitBytes: nil, coldSeconds: 0.1, spaceSeconds: 0.2, backlog: 300,
+        coldMessages: 300, coldLimitBytes: nil, coldSeconds: 0.1, backlog: 300,
         tables: 2, runs: 1)
     /// About six minutes.
     static let quick = Scale(
         name: "quick", keys: 1_000_000, reads: 300_000, seeks: 30_000, conversations: 10_000,
         messages: 200_000, loneAppends: 10_000, pages: 40_000, openSeconds: 5,
         rates: .standard, coldMessages: 1_000_000, coldLimitBytes: 32 << 20, coldSeconds: 4,
-        spaceSeconds: 3,
         backlog: 80_000, tables: 100, runs: 1)
     /// About twenty minutes: as quick, three times.
     static let medium = Scale(
         name: "medium", keys: 1_000_000, reads: 300_000, seeks: 30_000, conversations: 10_000,
         messages: 200_000, loneAppends: 10_000, pages: 40_000, openSeconds: 6,
         rates: .standard, coldMessages: 1_000_000, coldLimitBytes: 32 << 20, coldSeconds: 5,
-        spaceSeconds: 3,
         backlog: 80_000, tables: 200, runs: 3)
     /// Ten times the data, three runs.
     static let full = Scale(
         name: "full", keys: 10_000_000, reads: 2_000_000, seeks: 200_000, conversations: 10_000,
         messages: 2_000_000, loneAppends: 100_000, pages: 300_000, openSeconds: 30,
         rates: .standard, coldMessages: 10_000_000, coldLimitBytes: 400 << 20, coldSeconds: 30,
-        spaceSeconds: 30,
         backlog: 80_000, tables: 1_000, runs: 3)
+
+    /// Seconds of dedup look-ups. A rate needs less time than a percentile.
+    var dedupSeconds: Double { openSeconds * 0.4 }
 
     /// The messages of an append row, which then takes about as long with any number of writers.
     func appends(_ workload: Workload) -> Int {
@@ -97,7 +95,7 @@ struct Scale: Sendable {
     /// What a workload's data is, for results.
     func data(of workload: Workload, bodies: String) -> String {
         switch workload.family {
-        case .chat, .expiry:
+        case .chat, .expiry, .space:
             return "\(conversations) conversations, Zipf 0.99, \(messages) messages before; "
                 + "bodies 36-300 B: \(bodies)"
         case .cold:
@@ -128,12 +126,13 @@ struct Scale: Sendable {
         case .readwhilewriting, .seekrandomwhilewriting: openSeconds + 1
         case .chatAppend1, .chatAppend8, .chatAppend64, .bareFdatasync:
             Double(loneAppends) * 3e-4 + 1.5
-        case .chatPage: Double(pages) * 40e-6
-        case .chatDedup, .chatMixed: openSeconds + 1
+        case .chatPage, .chatPageBorrowed: Double(pages) * 40e-6
+        case .chatDedup: dedupSeconds
+        case .chatMixed: openSeconds + 1
         case .checkpoint: 0.5 + Double(messages) * 1e-6
         case .chatPageCold, .chatMixedCold: coldSeconds + 1
         case .chatExpiry: Double(pages) / 8 * 100e-6 + 1
-        case .chatExpirySpace: spaceSeconds * 1.5
+        case .chatExpirySpace: Double(messages) * 5e-6
         case .restart: Double(backlog) * 60e-6 + 1
         case .openTables: Double(tables) * 0.05 + 0.5
         }
@@ -142,7 +141,7 @@ struct Scale: Sendable {
     /// Seconds that a family's rows wait for their data.
     func loadSeconds(_ family: Family) -> Double {
         switch family {
-        case .chat, .expiry: Double(messages) * 30e-6
+        case .chat, .expiry, .space: Double(messages) * 30e-6
         case .cold: Double(coldMessages) * 30e-6
         default: 0
         }

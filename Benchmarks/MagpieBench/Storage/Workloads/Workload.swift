@@ -30,6 +30,8 @@ enum Workload: String, CaseIterable, Sendable {
     case chatAppend64 = "chat-append-64"
     /// The newest 50 messages of a conversation.
     case chatPage = "chat-page"
+    /// The same without copies: each engine lends its values.
+    case chatPageBorrowed = "chat-page-borrowed"
     /// Is a message there already? 99 of 100 are not; while messages are appended at a fixed rate.
     case chatDedup = "chat-dedup"
     /// Pages at a fixed rate while messages are appended at a fixed rate.
@@ -88,11 +90,12 @@ enum Workload: String, CaseIterable, Sendable {
             .seekrandom, .readwhilewriting, .seekrandomwhilewriting:
             .plain
         case .bareFdatasync: .disk
-        case .chatAppend1, .chatAppend8, .chatAppend64, .chatPage, .chatDedup, .chatMixed,
-            .checkpoint:
+        case .chatAppend1, .chatAppend8, .chatAppend64, .chatPage, .chatPageBorrowed, .chatDedup,
+            .chatMixed, .checkpoint:
             .chat
         case .chatPageCold, .chatMixedCold: .cold
-        case .chatExpiry, .chatExpirySpace: .expiry
+        case .chatExpiry: .expiry
+        case .chatExpirySpace: .space
         case .restart: .restart
         case .openTables: .tables
         }
@@ -117,7 +120,7 @@ enum Workload: String, CaseIterable, Sendable {
         case .rate:
             switch self {
             case .readseq, .readreverse: "rows/s"
-            case .chatPage, .chatPageCold, .chatExpiry: "pages/s"
+            case .chatPage, .chatPageBorrowed, .chatPageCold, .chatExpiry: "pages/s"
             case .chatAppend1, .chatAppend8, .chatAppend64: "messages/s"
             case .bareFdatasync: "syncs/s"
             default: "ops/s"
@@ -129,7 +132,8 @@ enum Workload: String, CaseIterable, Sendable {
     var operation: String {
         switch self {
         case .readseq, .readreverse: "row"
-        case .chatPage, .chatPageCold, .chatMixed, .chatMixedCold, .chatExpiry: "page"
+        case .chatPage, .chatPageBorrowed, .chatPageCold, .chatMixed, .chatMixedCold, .chatExpiry:
+            "page"
         case .chatAppend1, .chatAppend8, .chatAppend64: "message"
         case .chatExpirySpace: "byte dropped"
         case .restart: "message recovered"
@@ -169,6 +173,7 @@ enum Family: CaseIterable, Sendable {
     case chat
     case cold
     case expiry
+    case space
     case restart
     case tables
 }
