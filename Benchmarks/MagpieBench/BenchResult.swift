@@ -109,7 +109,9 @@ struct BenchResult: Codable, Sendable {
 
     private static func durability(_ workload: Workload, _ engine: String) -> String {
         switch workload {
-        case .chatAppend1, .chatAppend8, .chatAppend64, .bareFdatasync: "every commit synced"
+        case .chatAppend1, .chatAppend8, .chatAppend64, .bareFdatasync, .quietStore, .shortRuns,
+            .deletes:
+            "every commit synced"
         case .fillseq, .fillrandom, .overwrite:
             engine == EngineKind.magpie.rawValue
                 ? "synced: every turn of the log, at most 16,384 writes under way"

@@ -76,6 +76,7 @@ struct Measurement: Sendable {
         case .p99: latency.p99Us
         case .milliseconds: seconds * 1_000
         case .megabytes: rate / 1e6
+        case .detail(let name): details[name] ?? 0
         }
     }
 }

@@ -35,6 +35,10 @@ enum EngineKind: String, CaseIterable, Sendable {
     /// True when a checkpoint is one call.
     var hasCheckpoints: Bool { self != .leveldb }
 
+    /// False where a store at rest stays so until it is used. LevelDB has no timers, and those of
+    /// RocksDB start a compaction only after days.
+    var hasTimers: Bool { self == .magpie }
+
     /// What to install when the engine is not linked; nil when it is.
     var missingAdvice: String? {
         let library = isRocksDB ? "librocksdb-dev" : "libleveldb-dev"

@@ -51,6 +51,29 @@
             try Self.checked { leveldb_write(database, asyncWrites, batch, $0) }
         }
 
+        func commit(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws {
+            try Self.checked {
+                leveldb_put(
+                    database, syncWrites, key.chars, key.count, value.chars, value.count, $0)
+            }
+        }
+
+        func delete(_ key: UnsafeRawBufferPointer) throws {
+            try Self.checked { leveldb_delete(database, asyncWrites, key.chars, key.count, $0) }
+        }
+
+        /// There is no range delete: every row is looked up and removed.
+        func deleteRange(from lower: [UInt8], to upper: [UInt8]) throws {
+            leveldb_writebatch_clear(batch)
+            let cursor = try rows()
+            lower.withUnsafeBytes { cursor.seek($0) }
+            while cursor.isValid, cursor.key.lexicographicallyPrecedes(upper) {
+                leveldb_writebatch_delete(batch, cursor.key.chars, cursor.key.count)
+                cursor.next()
+            }
+            try Self.checked { leveldb_write(database, syncWrites, batch, $0) }
+        }
+
         func get(_ key: UnsafeRawBufferPointer) throws -> Int? {
             var count = 0
             let value = try Self.checked {

@@ -17,6 +17,10 @@ final class MagpieEngine: StorageEngine {
 
     init(_ setup: EngineSetup) throws {
         directory = setup.directory
+        if setup.budget == .library {
+            store = try Store(directory: directory)
+            return
+        }
         var tree = TreeOptions(keyspaces: setup.layout == .chat ? KeySchema.all : [.store])
         let buffers = 1 + tree.frozenMemtablesMax
         tree.sizeForNode(
@@ -40,6 +44,20 @@ final class MagpieEngine: StorageEngine {
         var batch = Store.Batch()
         batch.put(key, value: value)
         try store.committer.submit(batch.encoded())
+    }
+
+    func commit(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws {
+        try store.put(key, value: value)
+    }
+
+    func delete(_ key: UnsafeRawBufferPointer) throws {
+        var batch = Store.Batch()
+        batch.delete(key)
+        try store.committer.submit(batch.encoded())
+    }
+
+    func deleteRange(from lower: [UInt8], to upper: [UInt8]) throws {
+        try store.deleteRange(from: lower, to: upper)
     }
 
     func get(_ key: UnsafeRawBufferPointer) throws -> Int? { try store.get(key)?.count }

@@ -103,6 +103,23 @@
             try Self.checked { rocksdb_write(database, asyncWrites, batch, $0) }
         }
 
+        func commit(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws {
+            try Self.checked {
+                rocksdb_put(
+                    database, syncWrites, key.chars, key.count, value.chars, value.count, $0)
+            }
+        }
+
+        func delete(_ key: UnsafeRawBufferPointer) throws {
+            try Self.checked { rocksdb_delete(database, asyncWrites, key.chars, key.count, $0) }
+        }
+
+        func deleteRange(from lower: [UInt8], to upper: [UInt8]) throws {
+            rocksdb_writebatch_clear(batch)
+            rocksdb_writebatch_delete_range(batch, lower, lower.count, upper, upper.count)
+            try Self.checked { rocksdb_write(database, syncWrites, batch, $0) }
+        }
+
         func get(_ key: UnsafeRawBufferPointer) throws -> Int? {
             let slice = try Self.checked {
                 rocksdb_get_pinned(database, reads, key.chars, key.count, $0)

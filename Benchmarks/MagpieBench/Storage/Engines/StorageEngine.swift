@@ -10,6 +10,12 @@ protocol StorageEngine: AnyObject, Sendable {
     var directory: String { get }
     /// Sets a key in the plain rows. Returns when the store has taken it, not when it is durable.
     func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws
+    /// Sets a key in the plain rows, and returns when that is durable and visible.
+    func commit(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws
+    /// Removes a key from the plain rows. Returns when the store has taken that.
+    func delete(_ key: UnsafeRawBufferPointer) throws
+    /// Removes the plain rows from `lower` up to but excluding `upper`, as one durable write.
+    func deleteRange(from lower: [UInt8], to upper: [UInt8]) throws
     /// Copies the value of a key in the plain rows, and gives its bytes; nil when it is not there.
     func get(_ key: UnsafeRawBufferPointer) throws -> Int?
     /// Walks the plain rows as they are now.
@@ -144,6 +150,9 @@ struct MemoryBudget: Equatable, Sendable {
     static let busy = MemoryBudget(writeBufferBytes: 8 << 20, blockCacheBytes: 64 << 20)
     /// Of the cold rows.
     static let cold = MemoryBudget(writeBufferBytes: 8 << 20, blockCacheBytes: 8 << 20)
+    /// What the library takes by default. Magpie is then opened as a program opens it.
+    static let library: MemoryBudget = MemoryBudget(
+        writeBufferBytes: 64 << 20, blockCacheBytes: 64 << 20)
 }
 
 /// How a store is opened.

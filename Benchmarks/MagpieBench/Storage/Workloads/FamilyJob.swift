@@ -25,6 +25,11 @@ struct FamilyJob: EngineJob {
             let restart = RestartRun(
                 kind: kind, open: open, directory: directory, scale: run.scale, seed: run.seed)
             try measure(kind, restart.perform)
+        case .library:
+            let library = LibraryRun(
+                kind: kind, open: open, directory: directory, scale: run.scale.library,
+                seed: run.seed)
+            try measure(kind, library.perform)
         case .disk: preconditionFailure("the bare disk has no engine")
         }
     }

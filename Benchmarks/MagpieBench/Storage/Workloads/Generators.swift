@@ -24,6 +24,26 @@ struct PlainKeys {
     }
 }
 
+/// Rows of a plain key and 1,000 bytes that do not compress.
+enum LargeRows {
+    /// Bytes of a key and its value.
+    static let bytes: Int = PlainKeys.bytes + 1_000
+
+    /// Puts the rows with these numbers, and lets the store settle.
+    static func fill(_ engine: some StorageEngine, numbers: some Sequence<Int>, seed: UInt64) throws
+    {
+        var generator = SplitMix64(seed: seed)
+        var keys = PlainKeys()
+        for number in numbers {
+            let value = (0..<(bytes - PlainKeys.bytes) / 8).map { _ in generator.next() }
+            try keys.with(UInt64(number)) { key in
+                try value.withUnsafeBytes { try engine.put(key, $0) }
+            }
+        }
+        try engine.settle()
+    }
+}
+
 /// Values as `db_bench` makes them: slices of one pool of 1 MiB that compresses to half.
 // The pool is filled by init and never written again.
 final class PlainValues: @unchecked Sendable {

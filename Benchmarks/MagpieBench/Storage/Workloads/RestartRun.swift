@@ -1,4 +1,3 @@
-import Bytes
 import Foundation
 import Platform
 import Synchronization
@@ -86,17 +85,7 @@ struct RestartRun<Engine: StorageEngine> {
     private func fill(_ setup: EngineSetup) throws {
         let engine = try open(setup)
         defer { engine.close() }
-        var generator = SplitMix64(seed: seed)
-        var keys = PlainKeys()
-        let words = (0..<125).map { _ in generator.next() }
-        for number in 0..<(UInt64(scale.tables) * 1_000) {
-            // A multiplication keeps the words without pattern.
-            let value = words.map { $0 &* (2 &* number &+ 1) }
-            try keys.with(number) { key in
-                try value.withUnsafeBytes { try engine.put(key, $0) }
-            }
-        }
-        try engine.settle()
+        try LargeRows.fill(engine, numbers: 0..<scale.tables * 1_000, seed: seed)
     }
 }
 

@@ -30,6 +30,8 @@ struct Scale: Sendable {
     let backlog: Int
     /// Tables of 1 MB when many are opened.
     let tables: Int
+    /// Sizes of the rows that use a store as a small program does.
+    var library: Library = .standard
     /// Interleaved runs; the median counts.
     var runs: Int
 
@@ -56,6 +58,23 @@ struct Scale: Sendable {
             imports: 8_000)
     }
 
+    /// These describe a way of using a store, so they do not grow with the scale.
+    struct Library: Sendable {
+        /// Large rows in the store of `quiet-store` and `short-runs`; `deletes` has twice as many.
+        let rows: Int
+        /// Flushes of `quiet-store`.
+        let flushes: Int
+        /// Openings of `short-runs`.
+        let runs: Int
+        /// Jobs that pass through the queue.
+        let jobs: Int
+        /// Seconds that a store gets to free the space of deleted rows.
+        let spaceSeconds: Int
+
+        static let standard: Library = Library(
+            rows: 50_000, flushes: 12, runs: 70, jobs: 150_000, spaceSeconds: 60)
+    }
+
     /// Whether it works at all: for tests.
     static let smoke = Scale(
         name: "smoke", keys: 500, reads: 200, seeks: 20, conversations: 20, messages: 300,
@@ -64,7 +83,8 @@ struct Scale: Sendable {
             reads: 500, seeks: 200, writes: 1_000, pages: 200, coldPages: 50, appends: 100,
             imports: 500),
         coldMessages: 300, coldLimitBytes: nil, coldSeconds: 0.1, backlog: 300,
-        tables: 2, runs: 1)
+        tables: 2, library: Library(rows: 100, flushes: 5, runs: 5, jobs: 300, spaceSeconds: 0),
+        runs: 1)
     /// About six minutes.
     static let quick = Scale(
         name: "quick", keys: 1_000_000, reads: 300_000, seeks: 30_000, conversations: 10_000,
@@ -108,6 +128,10 @@ struct Scale: Sendable {
                 + "left them, in the page cache"
         case .tables: return "open-tables: \(tables) MB of ascending rows in tables of about 1 MB"
         case .disk: return "300 B"
+        case .library:
+            return "library rows: \(MemoryBudget.library.bytes >> 20) MiB of write buffers and "
+                + "cache; \(library.rows) values of 1,000 B that do not compress, for deletes "
+                + "twice as many; a queue of \(library.jobs) jobs"
         case .sequential, .plain:
             return "\(keys) keys of 16 B, values of 100 B that compress to half"
         }
@@ -135,6 +159,8 @@ struct Scale: Sendable {
         case .chatExpirySpace: Double(messages) * 5e-6
         case .restart: Double(backlog) * 60e-6 + 1
         case .openTables: Double(tables) * 0.05 + 0.5
+        case .quietStore, .shortRuns, .deletes: Double(library.rows) * 40e-6
+        case .queue: Double(library.jobs) * 20e-6
         }
     }
 

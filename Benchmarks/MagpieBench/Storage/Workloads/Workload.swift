@@ -50,6 +50,14 @@ enum Workload: String, CaseIterable, Sendable {
     case restart
     /// From opening until each of many tables has answered a look-up.
     case openTables = "open-tables"
+    /// A filled store gets three small rows and a flush, twelve times.
+    case quietStore = "quiet-store"
+    /// A filled store is opened, gets one row and is closed, many times.
+    case shortRuns = "short-runs"
+    /// The first row is found behind many that were put and deleted.
+    case queue
+    /// Range deletes remove nine tenths of a store, which is then left alone.
+    case deletes
 
     /// The workloads of a list after commas; `all` stands for each.
     static func parse(_ text: String) throws(UsageError) -> [Workload] {
@@ -79,7 +87,11 @@ enum Workload: String, CaseIterable, Sendable {
 
     /// The memory of the engines.
     var budget: MemoryBudget {
-        family == .cold ? .cold : measure == .p99 ? .busy : .standard
+        switch family {
+        case .cold: .cold
+        case .library: .library
+        default: measure == .p99 ? .busy : .standard
+        }
     }
 
     /// Workloads that share a store run together.
@@ -98,6 +110,7 @@ enum Workload: String, CaseIterable, Sendable {
         case .chatExpirySpace: .space
         case .restart: .restart
         case .openTables: .tables
+        case .quietStore, .shortRuns, .queue, .deletes: .library
         }
     }
 
@@ -107,6 +120,9 @@ enum Workload: String, CaseIterable, Sendable {
         case .readwhilewriting, .seekrandomwhilewriting, .chatMixed, .chatMixedCold: .p99
         case .restart, .openTables, .checkpoint: .milliseconds
         case .chatExpirySpace: .megabytes
+        case .quietStore, .shortRuns: .detail("kB written")
+        case .queue: .detail("us per look")
+        case .deletes: .detail("bytes of tables per live byte")
         default: .rate
         }
     }
@@ -117,6 +133,7 @@ enum Workload: String, CaseIterable, Sendable {
         case .p99: "us p99"
         case .milliseconds: "ms"
         case .megabytes: "MB/s"
+        case .detail(let name): name
         case .rate:
             switch self {
             case .readseq, .readreverse: "rows/s"
@@ -140,6 +157,10 @@ enum Workload: String, CaseIterable, Sendable {
         case .openTables: "file opened"
         case .checkpoint: "table linked"
         case .bareFdatasync: "sync"
+        case .quietStore: "flush"
+        case .shortRuns: "run"
+        case .queue: "look"
+        case .deletes: "range deleted"
         default: "operation"
         }
     }
@@ -151,7 +172,7 @@ enum Workload: String, CaseIterable, Sendable {
 }
 
 /// What a row compares.
-enum Measure: Sendable {
+enum Measure: Equatable, Sendable {
     /// Operations a second: more is better.
     case rate
     /// Microseconds at the 99th percentile, from the intended start: less is better.
@@ -160,12 +181,14 @@ enum Measure: Sendable {
     case milliseconds
     /// Operations are bytes; megabytes a second: more is better. 0: it did not come to an end.
     case megabytes
+    /// The one of ``Measurement/details`` with this name: less is better.
+    case detail(String)
 
     /// True when less is better.
-    var isLowerBetter: Bool { self == .p99 || self == .milliseconds }
+    var isLowerBetter: Bool { self != .rate && self != .megabytes }
 }
 
-/// Workloads over one store.
+/// Workloads that an engine performs in one turn. All but those of `library` share a store.
 enum Family: CaseIterable, Sendable {
     case sequential
     case plain
@@ -176,4 +199,5 @@ enum Family: CaseIterable, Sendable {
     case space
     case restart
     case tables
+    case library
 }
