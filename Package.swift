@@ -329,8 +329,9 @@ folder(
         "MagpieLoad",
         [
             "Bytes", "Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption",
-            argumentParser, histogram, nioCore, nioPosix,
+            "SampleText", argumentParser, histogram, nioCore, nioPosix,
         ]),
+    library("SampleText", ["Bytes"]),
     tool("MagpieSim", ["Bytes", "Platform", "Simulation", argumentParser]),
     tool(
         "MagpieTorture",
@@ -348,7 +349,8 @@ folder(
         [
             "Bytes", "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "ShardStore",
             "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
-            "MagpieClient", argumentParser, histogram, nioCore, nioEmbedded, nioPosix, nioSSL,
+            "MagpieClient", "SampleText", argumentParser, histogram, nioCore, nioEmbedded, nioPosix,
+            nioSSL,
         ] + peers.map { .byName(name: $0) }, settings: unoptimizedInTests))
 for peer in peers { folder("Benchmarks", .systemLibrary(name: peer)) }
 
@@ -512,6 +514,7 @@ folder(
         "Simulation", ["Bytes", "Platform", "Replication", "ChatModel", "MagpieLoad", "MagpieSim"]),
     tests("Fuzz", ["Bytes", "SimulatedPlatform", "TestSupport"]),
     tests("MagpieTorture", ["Bytes", "LSMTree"]),
+    tests("SampleText", ["Bytes"]),
     tests("Tidy", []),
     tests(
         "MagpieBench", ["Bytes", "SearchIndex", "ChatModel", "WireProtocol", nioCore, nioEmbedded]))

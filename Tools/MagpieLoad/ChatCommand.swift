@@ -43,10 +43,10 @@ struct Chat: AsyncParsableCommand {
     @Option(help: "How long messages fall due.")
     var seconds = 10
 
-    @Option(help: "Bytes of a message's text.")
+    @Option(help: "Bytes of a message's text, which consists of made-up words.")
     var textBytes = 100
 
-    @Option(help: "Chooses members, senders and groups.")
+    @Option(help: "Chooses members, senders, groups and words.")
     var seed: UInt64 = 1
 
     @Option(help: "Names the users of the run: 1 to 12 of a-z, 0-9 and -.")

@@ -6,6 +6,7 @@ import MagpieClient
 import NIOCore
 import NIOPosix
 import Platform
+import SampleText
 import Synchronization
 import WireProtocol
 
@@ -95,8 +96,7 @@ final class ChatLoad: Sendable {
         let progress = ProgressLine("messages", total: plan.messageCount, context)
         let startNs = context.clock.monotonicNanoseconds()
         var random = SplitMix64(seed: plan.seed)
-        let filler = String(repeating: "x", count: plan.textBytes)
-        let content = MessageContent(text: filler)
+        var words = SplitMix64(seed: SplitMix64.mix(plan.seed))
         var next = 0
         var nextPage = 0
         var expected = 0
@@ -111,7 +111,8 @@ final class ChatLoad: Sendable {
                 let cid = Self.cid(runID, 2, UInt64(next))
                 let dueNs = startNs + UInt64(next) * 1_000_000_000 / UInt64(plan.rate)
                 expected += room.members.count - 1
-                post(content, cid, room.id, connections[sender], dueNs, progress)
+                let text = MadeUpWords.text(bytes: plan.textBytes, using: &words)
+                post(MessageContent(text: text), cid, room.id, connections[sender], dueNs, progress)
                 next += 1
             }
             while nextPage < plan.pageCount,

@@ -161,8 +161,9 @@ enum House {
         ],
         "MagpieLoad": [
             "Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption",
-            "ArgumentParser", "Foundation", "Histogram", "NIOCore", "NIOPosix",
+            "ArgumentParser", "Foundation", "Histogram", "NIOCore", "NIOPosix", "SampleText",
         ],
+        "SampleText": [],
         "MagpieSim": ["Platform", "ArgumentParser", "Foundation", "Simulation"],
         "MagpieTorture": [
             "Platform", "RecordLog", "LSMTree", "Replication", "ShardStore", "MagpieStore",
@@ -172,7 +173,7 @@ enum House {
             "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "ShardStore",
             "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
             "MagpieClient", "ArgumentParser", "CLevelDB", "CRocksDB", "Foundation", "Glibc",
-            "Histogram", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOSSL",
+            "Histogram", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOSSL", "SampleText",
         ],
     ]
 

@@ -1,5 +1,6 @@
 import Bytes
 import Foundation
+import SampleText
 
 /// Messages to be found, in the order in which they were said.
 struct SearchCorpus {
@@ -63,7 +64,7 @@ extension SearchCorpus {
         var generator = SplitMix64(seed: seed)
         let vocabulary = 40_000
         let ranks = ZipfNumbers(count: vocabulary, seed: seed)
-        let spellings = (0..<vocabulary).map { Self.spelling($0) }
+        let spellings = (0..<vocabulary).map(MadeUpWords.word)
         texts = (0..<min(count, 200_000)).map { _ in
             // The least of two draws: a median of about 7, few above 20.
             let words = 1 + Int(min(generator.next() % 24, generator.next() % 24))
@@ -72,21 +73,6 @@ extension SearchCorpus {
         }
         messages = Self.compose(texts: texts.count, count: count, seed: seed)
         source = "SYNTHETIC words"
-    }
-
-    /// A word for each number: syllables, so that words share beginnings.
-    private static func spelling(_ number: Int) -> String {
-        let consonants = Array("bcdfghklmnprstvw")
-        let vowels = Array("aeiou")
-        var rest = number
-        var text = ""
-        repeat {
-            text.append(consonants[rest % consonants.count])
-            rest /= consonants.count
-            text.append(vowels[rest % vowels.count])
-            rest /= vowels.count
-        } while rest > 0
-        return text
     }
 
     /// Another corpus of `count` messages: these texts, drawn by seed, in new conversations.

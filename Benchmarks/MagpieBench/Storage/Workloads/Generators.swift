@@ -1,5 +1,6 @@
 import Bytes
 import Foundation
+import SampleText
 
 /// Keys as `db_bench` makes them: the number in 8 bytes, big endian, then zeros of text.
 struct PlainKeys {
@@ -167,28 +168,13 @@ final class MessageBodies: @unchecked Sendable {
 
     private static func makeUp(seed: UInt64) -> [[UInt8]] {
         var generator = SplitMix64(seed: seed)
-        let words = (0..<2_000).map { _ in word(&generator) }
-        let ranks = ZipfNumbers(count: words.count, seed: seed)
         return (0..<20_000).map { _ in
             // Box and Muller: a normal number from two uniform ones.
             let first = Double(generator.next() >> 11 | 1) * 0x1p-53
             let second = Double(generator.next() >> 11) * 0x1p-53
             let normal = (-2 * log(first)).squareRoot() * cos(2 * .pi * second)
             let length = min(max(Int(90 * exp(0.6 * normal)), bytes.lowerBound), bytes.upperBound)
-            var text: [UInt8] = []
-            while text.count < length { text += words[ranks.next(&generator)] + [0x20] }
-            return Array(text.prefix(length))
-        }
-    }
-
-    private static func word(_ generator: inout SplitMix64) -> [UInt8] {
-        let consonants = Array("bcdfghklmnprstvw".utf8)
-        let vowels = Array("aeiou".utf8)
-        return (0..<(1 + generator.next() % 4)).flatMap { _ in
-            [
-                consonants[Int(generator.next() % UInt64(consonants.count))],
-                vowels[Int(generator.next() % UInt64(vowels.count))],
-            ]
+            return Array(MadeUpWords.text(bytes: length, using: &generator).utf8)
         }
     }
 }
