@@ -77,7 +77,7 @@ struct Scale: Sendable {
 
     /// Whether it works at all: for tests.
     static let smoke = Scale(
-        name: "smoke", keys: 500, reads: 200, seeks: 20, conversations: 20, messages: 300,
+        name: "smoke", keys: 500, reads: 200, seeks: 20, conversations: 20, messages: 3_000,
         loneAppends: 20, pages: 20, openSeconds: 0.1,
         rates: Rates(
             reads: 500, seeks: 200, writes: 1_000, pages: 200, coldPages: 50, appends: 100,
