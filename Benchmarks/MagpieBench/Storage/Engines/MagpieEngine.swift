@@ -132,9 +132,7 @@ final class MagpieEngine: StorageEngine {
     func checkpoint(to directory: String) throws { try store.checkpoint(to: directory) }
 
     func compact() throws {
-        for keyspace in [Keyspace.entries, .dedup, .conversations] {
-            tree.requestCompaction(keyspace)
-        }
+        for keyspace in tree.options.keyspaces { tree.requestCompaction(keyspace.keyspace) }
     }
 
     /// Misses of the block cache by any thread; a compaction adds only its index blocks.

@@ -43,7 +43,7 @@ protocol StorageEngine: AnyObject, Sendable {
     var blockReads: UInt64? { get }
     /// Returns when every put is visible.
     func drain() throws
-    /// Begins to merge all tables of chat rows, so that nothing removed is left in them. Returns at
+    /// Begins to merge all tables, so that nothing removed is left in them. Returns at
     /// once or when it is done.
     func compact() throws
     /// Begins to move rows in memory to tables. Returns at once or when it is done.

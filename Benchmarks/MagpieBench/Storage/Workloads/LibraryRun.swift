@@ -12,24 +12,42 @@ struct LibraryRun<Engine: StorageEngine> {
     func perform(_ workload: Workload) throws -> Measurement {
         defer { Files.remove(directory) }
         switch workload {
-        case .quietStore: return try withStore(quietStore)
-        case .shortRuns: return try shortRuns()
+        case .quietStore: return try twice(quietStore)
+        case .shortRuns: return try twice(shortRuns)
         case .queue: return try withStore(queue)
         case .deletes: return try withStore(deletes)
         default: preconditionFailure("\(workload.rawValue) is no workload of the library")
         }
     }
 
+    private var setup: EngineSetup {
+        EngineSetup(directory: directory, layout: .plain, budget: .library)
+    }
+
     private func withStore<Value>(_ body: (Engine) throws -> Value) throws -> Value {
-        let engine = try open(EngineSetup(directory: directory, layout: .plain, budget: .library))
+        let engine = try open(setup)
         defer { engine.close() }
         return try body(engine)
     }
 
     // MARK: Few writes to a filled store
 
-    private func quietStore(_ engine: Engine) throws -> Measurement {
-        let added = try fill(engine, adding: 3 * scale.flushes)
+    /// The figures are those of a store that was compacted after its fill. Without that, the first
+    /// few rows can set off a merge that the fill has left to do, whose size depends on where the
+    /// fill happened to end. Programs meet that case too, so its bytes stand beside the others.
+    private func twice(_ measure: (_ isCompacted: Bool) throws -> Measurement) throws -> Measurement
+    {
+        let uncompacted = try measure(false)
+        Files.remove(directory)
+        var measurement = try measure(true)
+        measurement.details["kB written if the fill is not compacted"] = uncompacted.value
+        return measurement
+    }
+
+    private func quietStore(isCompacted: Bool) throws -> Measurement {
+        let engine = try open(setup)
+        defer { engine.close() }
+        let added = try fill(engine, isCompacted: isCompacted, adding: 3 * scale.flushes)
         let meter = Meter(directory)
         for (place, row) in added.enumerated() {
             try commit(row, to: engine)
@@ -44,8 +62,8 @@ struct LibraryRun<Engine: StorageEngine> {
     }
 
     /// A run waits for nothing but its own calls, and the figures are of what the last one leaves.
-    private func shortRuns() throws -> Measurement {
-        let added = try withStore { try fill($0, adding: scale.runs) }
+    private func shortRuns(isCompacted: Bool) throws -> Measurement {
+        let added = try withStore { try fill($0, isCompacted: isCompacted, adding: scale.runs) }
         var latencies = Latencies()
         let meter = Meter(directory)
         var last = Meter.now()
@@ -62,12 +80,12 @@ struct LibraryRun<Engine: StorageEngine> {
         return measurement
     }
 
-    /// Fills the store in random order, and returns small rows whose keys lie among its own. The
-    /// store is not compacted: whatever a few rows set off is what these workloads ask about.
-    private func fill(_ engine: Engine, adding count: Int) throws -> [Row] {
+    /// Fills the store in random order, and returns small rows whose keys lie among its own.
+    private func fill(_ engine: Engine, isCompacted: Bool, adding count: Int) throws -> [Row] {
         var generator = SplitMix64(seed: seed &+ 70)
         let numbers = (0..<scale.rows).shuffled(using: &generator)
         try LargeRows.fill(engine, numbers: numbers, seed: seed)
+        if isCompacted { try engine.settleAndCompact() }
         var keys = PlainKeys(isMissing: true)
         return numbers.prefix(count).map { number in
             let value = (0..<100).map { _ in UInt8(truncatingIfNeeded: generator.next()) }

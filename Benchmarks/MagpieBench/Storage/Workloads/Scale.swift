@@ -159,7 +159,7 @@ struct Scale: Sendable {
         case .chatExpirySpace: Double(messages) * 5e-6
         case .restart: Double(backlog) * 60e-6 + 1
         case .openTables: Double(tables) * 0.05 + 0.5
-        case .quietStore, .shortRuns, .deletes: Double(library.rows) * 40e-6
+        case .quietStore, .shortRuns, .deletes: Double(library.rows) * 60e-6
         case .queue: Double(library.jobs) * 20e-6
         }
     }
