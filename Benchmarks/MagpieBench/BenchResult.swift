@@ -110,7 +110,7 @@ struct BenchResult: Codable, Sendable {
     private static func durability(_ workload: Workload, _ engine: String) -> String {
         switch workload {
         case .chatAppend1, .chatAppend8, .chatAppend64, .bareFdatasync, .quietStore, .shortRuns,
-            .deletes:
+            .deletes, .asyncWrites:
             "every commit synced"
         case .fillseq, .fillrandom, .overwrite:
             engine == EngineKind.magpie.rawValue

@@ -168,8 +168,8 @@ import Testing
     @Test("Every row of a run has its weight", arguments: [Scale.smoke, .quick, .medium, .full])
     func weights(scale: Scale) {
         let all = StorageRun.weights(Workload.allCases, EngineKind.allCases, scale)
-        // The bare disk has no engine, LevelDB no checkpoints.
-        #expect(all.count == (5 * (Workload.allCases.count - 1) - 1 + 1) * scale.runs)
+        // The bare disk has no engine, LevelDB no checkpoints, and only Magpie has tasks.
+        #expect(all.count == (5 * (Workload.allCases.count - 2) - 1 + 2) * scale.runs)
         #expect(all.allSatisfy { $0 > 0 })
     }
 

@@ -16,6 +16,8 @@ struct LibraryRun<Engine: StorageEngine> {
         case .shortRuns: return try twice(shortRuns)
         case .queue: return try withStore(queue)
         case .deletes: return try withStore(deletes)
+        case .asyncWrites:
+            return try AsyncWrites(directory: directory, puts: scale.puts, seed: seed).perform()
         default: preconditionFailure("\(workload.rawValue) is no workload of the library")
         }
     }

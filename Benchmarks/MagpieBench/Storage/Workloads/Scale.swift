@@ -68,11 +68,13 @@ struct Scale: Sendable {
         let runs: Int
         /// Jobs that pass through the queue.
         let jobs: Int
+        /// Puts of each task and each thread in one turn of `async-writes`.
+        let puts: Int
         /// Seconds that a store gets to free the space of deleted rows.
         let spaceSeconds: Int
 
         static let standard: Library = Library(
-            rows: 50_000, flushes: 12, runs: 70, jobs: 150_000, spaceSeconds: 60)
+            rows: 50_000, flushes: 12, runs: 70, jobs: 150_000, puts: 500, spaceSeconds: 60)
     }
 
     /// Whether it works at all: for tests.
@@ -83,7 +85,8 @@ struct Scale: Sendable {
             reads: 500, seeks: 200, writes: 1_000, pages: 200, coldPages: 50, appends: 100,
             imports: 500),
         coldMessages: 300, coldLimitBytes: nil, coldSeconds: 0.1, backlog: 300,
-        tables: 2, library: Library(rows: 100, flushes: 5, runs: 5, jobs: 300, spaceSeconds: 0),
+        tables: 2,
+        library: Library(rows: 100, flushes: 5, runs: 5, jobs: 300, puts: 3, spaceSeconds: 0),
         runs: 1)
     /// About six minutes.
     static let quick = Scale(
@@ -160,6 +163,7 @@ struct Scale: Sendable {
         case .restart: Double(backlog) * 60e-6 + 1
         case .openTables: Double(tables) * 0.05 + 0.5
         case .quietStore, .shortRuns, .deletes: Double(library.rows) * 60e-6
+        case .asyncWrites: Double(library.puts) * 5e-3
         case .queue: Double(library.jobs) * 20e-6
         }
     }

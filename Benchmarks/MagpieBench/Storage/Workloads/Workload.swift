@@ -58,6 +58,8 @@ enum Workload: String, CaseIterable, Sendable {
     case queue
     /// Range deletes remove nine tenths of a store, which is then left alone.
     case deletes
+    /// Synced puts from 64 tasks, beside the same from 64 threads.
+    case asyncWrites = "async-writes"
 
     /// The workloads of a list after commas; `all` stands for each.
     static func parse(_ text: String) throws(UsageError) -> [Workload] {
@@ -76,11 +78,11 @@ enum Workload: String, CaseIterable, Sendable {
         return allCases.filter(named.contains)
     }
 
-    /// Writers of an append workload.
+    /// Writers of a workload that waits for each commit.
     var writers: Int {
         switch self {
         case .chatAppend8: 8
-        case .chatAppend64: 64
+        case .chatAppend64, .asyncWrites: 64
         default: 1
         }
     }
@@ -110,7 +112,7 @@ enum Workload: String, CaseIterable, Sendable {
         case .chatExpirySpace: .space
         case .restart: .restart
         case .openTables: .tables
-        case .quietStore, .shortRuns, .queue, .deletes: .library
+        case .quietStore, .shortRuns, .queue, .deletes, .asyncWrites: .library
         }
     }
 
@@ -167,7 +169,11 @@ enum Workload: String, CaseIterable, Sendable {
 
     /// False where an engine has nothing of the kind.
     func isOffered(by engine: EngineKind) -> Bool {
-        self != .checkpoint || engine.hasCheckpoints
+        switch self {
+        case .checkpoint: engine.hasCheckpoints
+        case .asyncWrites: engine == .magpie
+        default: true
+        }
     }
 }
 
