@@ -37,34 +37,23 @@
                 own.append(try runOwn())
             }
             progress.end()
-            return table(own, theirs)
+            return comparison(own, theirs)
         }
 
-        private func table(_ own: [[Reading]], _ theirs: [[Reading]]) -> [String] {
-            var rows = [
-                [
-                    "row", "db_bench ops/s", "driver ops/s", "difference", "db_bench CPU s/M",
-                    "driver CPU s/M", "difference", "verdict",
-                ]
-            ]
-            for (place, row) in Self.rows.enumerated() {
-                func median(_ side: [[Reading]], _ figure: (Reading) -> Double) -> Double {
-                    BenchResult.median(side.map { figure($0[place]) })
+        private func comparison(_ own: [[Reading]], _ theirs: [[Reading]]) -> [String] {
+            let lines = Self.rows.enumerated().map { place, row in
+                func medians(_ figure: (Reading) -> Double) -> (Double, Double) {
+                    (theirs.map { figure($0[place]) }.median, own.map { figure($0[place]) }.median)
                 }
-                let rates = (median(theirs, \.rate), median(own, \.rate))
-                let costs = (
-                    median(theirs, \.cpuSecondsPerMillion), median(own, \.cpuSecondsPerMillion)
-                )
+                let (rates, costs) = (medians(\.rate), medians(\.cpuSecondsPerMillion))
                 let off = Self.difference(rates.0, rates.1)
-                rows.append([
-                    row.rawValue, ResultTable.number(rates.0), ResultTable.number(rates.1),
-                    Self.percent(off), String(format: "%.2f", costs.0),
-                    String(format: "%.2f", costs.1),
-                    Self.percent(Self.difference(costs.0, costs.1)), Self.verdict(off),
-                ])
+                return "\(row.rawValue): \(Self.verdict(off)). \(Int(rates.0).grouped) and "
+                    + "\(Int(rates.1).grouped) ops/s (\(Self.percent(off))); "
+                    + String(format: "%.2f and %.2f", costs.0, costs.1)
+                    + " processor µs each (\(Self.percent(Self.difference(costs.0, costs.1))))."
             }
-            return ["The driver of this program beside db_bench, stock RocksDB", ""]
-                + ResultTable.aligned(rows) + [
+            return ["db_bench and the driver of this program, on stock RocksDB", ""]
+                + lines + [
                     "",
                     "Medians of \(Self.pairs) interleaved pairs, each side in fresh stores, read "
                         + "by a process or a handle that has",

@@ -6,6 +6,20 @@ enum Files {
     static let program = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
     static let programDirectory = program.deletingLastPathComponent().path
 
+    /// A place in the checkout: below the current directory, a folder above the program, or one
+    /// above the source that it was built from.
+    static func inCheckout(_ name: String) -> String {
+        if FileManager.default.fileExists(atPath: name) { return name }
+        for var place in [program, URL(fileURLWithPath: #filePath)] {
+            while place.path != "/" {
+                place.deleteLastPathComponent()
+                let path = place.appendingPathComponent(name).path
+                if FileManager.default.fileExists(atPath: path) { return path }
+            }
+        }
+        return name
+    }
+
     /// A log or one of the kernel's files; empty if it cannot be read.
     static func text(_ path: String) -> String {
         String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)

@@ -26,7 +26,7 @@ struct Measurement: Sendable {
     var blockReadsPerOperation: Double?
     /// How writers waited, where there are some.
     var stalls: Stalls?
-    /// Figures that only this row has, by name with unit.
+    /// Figures that only this row has, by names that contain their units.
     var details: [String: Double] = [:]
 
     /// - Parameter seconds: the wall time, if it is not that of `reading`.
@@ -82,7 +82,7 @@ struct Measurement: Sendable {
 }
 
 /// Latencies in microseconds.
-struct LatencySummary: Codable, Equatable, Sendable {
+struct LatencySummary: Equatable, Sendable {
     var p50Us: Double
     var p99Us: Double
     var p999Us: Double
@@ -90,7 +90,7 @@ struct LatencySummary: Codable, Equatable, Sendable {
 }
 
 /// How a row's writers waited.
-struct Stalls: Codable, Equatable, Sendable {
+struct Stalls: Equatable, Sendable {
     /// The longest gap of a writer.
     var longestMs: Double
     /// Gaps of more than 10 ms, of all writers.
@@ -145,6 +145,13 @@ struct Latencies: Sendable {
         return LatencySummary(
             p50Us: min(microseconds(at: 50), most), p99Us: min(microseconds(at: 99), most),
             p999Us: min(microseconds(at: 99.9), most), maxUs: most)
+    }
+
+    /// The usual percentiles in milliseconds.
+    var figures: [Figure] {
+        [("p50", 50.0), ("p99", 99), ("p99.9", 99.9)].map { name, percentile in
+            Figure(name, "ms", min(microseconds(at: percentile), Double(longest) / 1_000) / 1_000)
+        }
     }
 
     /// The same as waits of writers.

@@ -4,7 +4,7 @@ import NIOPosix
 /// Starts the servers, and measures each workload on Magpie and on its peer in turns.
 final class BlobComparison {
     /// A server, and how to measure one round of a given number of seconds on it.
-    private typealias Contender = (engine: BlobEngine, round: (Double) throws -> BlobRound)
+    private typealias Contender = (engine: BlobEngine, round: (Double) throws -> [Figure])
 
     /// Downloads go round so many files, or so many bytes: more than a processor's caches hold.
     private static let stockMax = (files: 2_000, bytes: 128 << 20)
@@ -15,30 +15,27 @@ final class BlobComparison {
     private let progress: Progress
     private let certificate: LoopbackCertificate?
     private var servers: [any BlobServer] = []
-    private var report: BlobReport
+    private let report: Report
     /// Counts uploads, so that no two have the same content.
     private var nextNumber = stockMax.files
 
     /// The servers' data goes below `root`.
-    init(_ options: BlobsCommand, in root: String) throws {
+    init(_ options: BlobsCommand, in root: String, report: Report) throws {
         self.options = options
         self.root = root
+        self.report = report
         let rounds = options.scale.rounds
         let rows = try options.tls.passes.count * options.workloads.count * options.sizes().count
         progress = Progress(steps: rows * rounds)
         certificate = options.tls == .off ? nil : try LoopbackCertificate(in: root)
-        report = BlobReport(
-            setup: BlobSetup(
-                fileSystem: Meter.fileSystem(root), connections: options.connections, rounds: rounds
-            ))
+        report.note("Rounds: \(rounds), interleaved. Files at once: \(options.connections).")
     }
 
     /// Measures everything.
-    func perform() throws -> BlobReport {
+    func perform() throws {
         defer { progress.end() }
         let programs = try ([.magpie] + options.workloads.map(\.peer)).compactMap(find)
         for hasTLS in options.tls.passes { try pass(programs, hasTLS: hasTLS) }
-        return report
     }
 
     /// Each pass has new servers, and gives their room on the disk back.
@@ -76,11 +73,11 @@ final class BlobComparison {
     /// Notes an engine's version in the report, or that it is missing.
     private func find(_ engine: BlobEngine) throws -> (BlobEngine, String)? {
         guard let program = try engine.program(options.servers) else {
-            report.setup.missing.append(.init(name: engine, advice: engine.advice))
+            report.note("\(engine) is missing: \(engine.advice)")
             return nil
         }
         let version = try engine.version(of: program, log: root + "/version.log")
-        report.setup.engines.append(.init(name: engine, version: version))
+        report.describe(engine.rawValue, version: version)
         return (engine, program)
     }
 
@@ -110,19 +107,13 @@ final class BlobComparison {
         for (engine, round) in contenders {
             _ = try naming(engine) { try round(Self.warmUpSeconds) }
         }
-        var rounds: [BlobEngine: [BlobRound]] = [:]
+        let name = "\(workload), \((fileBytes >> 10).grouped) KiB\(hasTLS ? ", TLS" : "")"
         for turn in 0..<options.scale.rounds {
-            progress.step(
-                "\(workload)s of \(BlobTable.size(fileBytes))\(hasTLS ? " with TLS" : "")")
+            progress.step(name)
             for (engine, round) in turn % 2 == 0 ? contenders : contenders.reversed() {
-                rounds[engine, default: []].append(
-                    try naming(engine) { try round(options.scale.seconds) })
+                let figures = try naming(engine) { try round(options.scale.seconds) }
+                report.add(name, engine.rawValue, figures)
             }
-        }
-        report.results += contenders.map {
-            BlobResult(
-                workload, $0.engine, fileBytes: fileBytes, hasTLS: hasTLS,
-                rounds: rounds[$0.engine] ?? [])
         }
     }
 
@@ -133,7 +124,7 @@ final class BlobComparison {
             Transfer("GET", $1, number: $0)
         }
         try check(transfers, on: server, files)
-        func round(seconds: Double) throws -> BlobRound {
+        func round(seconds: Double) throws -> [Figure] {
             // A prime stride visits all files, in another order than they were stored.
             try measure(server, files, seconds: seconds) { transfers[$0 * 7_919 % count] }
         }
@@ -142,7 +133,7 @@ final class BlobComparison {
 
     private func uploads(_ server: any UploadServer, _ files: NumberedFiles) throws -> Contender {
         try requireSyncs(of: server)
-        func round(seconds: Double) throws -> BlobRound {
+        func round(seconds: Double) throws -> [Figure] {
             var samples: [TransferAnswer] = []
             let round = try measure(server, files, seconds: seconds) { count in
                 count * files.bytes < options.scale.uploadBytesMax
@@ -198,7 +189,7 @@ final class BlobComparison {
     private func measure(
         _ server: any BlobServer, _ files: NumberedFiles, seconds: Double, next: (Int) -> Transfer?,
         done: (TransferAnswer) -> Void = { _ in }
-    ) throws -> BlobRound {
+    ) throws -> [Figure] {
         let load = try TransferLoad(to: server, connections: options.connections, files: files)
         if server.certificate != nil {
             // Each connection's handshake is over before the count begins.
@@ -218,9 +209,9 @@ final class BlobComparison {
             }, done: done)
         let spent = elapsed
         let after = ServerMeter(servers: processes, directory: root)
-        return BlobRound(
-            files: count, seconds: spent,
-            usage: ServerUsage(from: before, to: after, seconds: spent))
+        return [Figure("rate", "files/s", Double(count) / spent)]
+            + ServerUsage(from: before, to: after, seconds: spent).figures(
+                per: "file", count: count)
     }
 
     private func naming<Value>(_ engine: BlobEngine, _ work: () throws -> Value) throws -> Value {

@@ -1,7 +1,7 @@
 import Foundation
 
 /// The servers that `magpie-bench blobs` measures.
-enum BlobEngine: String, Codable, Sendable {
+enum BlobEngine: String, Sendable {
     case magpie, nginx, seaweedfs
 
     /// How to get the engine's program.

@@ -77,11 +77,13 @@ struct BlobsCommand: ParsableCommand {
             Terminal.error(
                 "This build is for tests, and too slow to measure: Tools/build magpie-bench")
         #endif
-        try servers.printLines { root in
-            let report = try BlobComparison(self, in: root).perform()
-            return servers.json ? try report.jsonLines() : BlobTable(report: report).lines
-        }
+        try servers.measure("blobs") { try BlobComparison(self, in: $0, report: $1).perform() }
     }
 }
 
-extension BlobWorkload: ExpressibleByArgument {}
+enum BlobWorkload: String, CaseIterable, ExpressibleByArgument, Sendable {
+    case download, upload
+
+    /// The engine that Magpie is compared with.
+    var peer: BlobEngine { self == .download ? .nginx : .seaweedfs }
+}

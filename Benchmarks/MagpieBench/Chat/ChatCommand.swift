@@ -88,10 +88,7 @@ struct ChatCommand: ParsableCommand {
                 "This build is for tests, and too slow to measure: Tools/build magpie-bench")
         #endif
         try allowOpenFiles(for: max(people, group, idle))
-        try servers.printLines { root in
-            let report = try ChatComparison(self, in: root).perform()
-            return servers.json ? try report.jsonLines() : ChatTable(report: report).lines
-        }
+        try servers.measure("chat") { try ChatComparison(self, in: $0, report: $1).perform() }
     }
 
     /// Raises this process's limit, which the servers inherit.

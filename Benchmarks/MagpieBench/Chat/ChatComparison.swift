@@ -8,34 +8,32 @@ final class ChatComparison {
     private let loop = MultiThreadedEventLoopGroup.singleton.any()
     private let progress: Progress
     private let plays: [(engine: ChatEngineKind, scene: Scene)]
-    private var report: ChatReport
+    private let report: Report
 
     /// The servers' data goes below `root`. Throws if an engine is not installed.
-    init(_ options: ChatCommand, in root: String) throws {
+    init(_ options: ChatCommand, in root: String, report: Report) throws {
         self.options = options
         self.root = root
+        self.report = report
         let engines = try options.engineList()
         plays = try options.scenes().flatMap { scene in engines.map { ($0, scene) } }
         progress = Progress(weights: plays.map { $0.scene.kind == .direct ? 2 : 1 })
         let log = "\(root)/version.log"
-        let entries = try engines.map { engine in
+        for engine in engines {
             let version =
                 engine.packages.isEmpty
                 ? PeerProgram.version(try options.servers.program(), log: log)
                 : try engine.packageVersion(log: log)
-            return ChatSetup.Entry(name: engine, version: version, durability: engine.durability)
+            report.describe(
+                engine.rawValue, version: version, settings: "at delivery \(engine.durability)")
         }
-        report = ChatReport(
-            setup: ChatSetup(
-                engines: entries, fileSystem: Meter.fileSystem(root), seconds: options.seconds,
-                rates: try options.rateList()))
     }
 
     /// Measures everything.
-    func perform() throws -> ChatReport {
+    func perform() throws {
         defer { progress.end() }
-        report.setup.syncsPerSecond =
-            try DiskProbe.perform(processes: 1, directory: root, seconds: 1).median
+        let syncs = try DiskProbe.perform(processes: 1, directory: root, seconds: 1).median
+        report.note("The disk syncs \(Int(syncs).grouped) times a second.")
         for (index, (engine, scene)) in plays.enumerated() {
             progress.step("\(engine.rawValue), \(scene.kind): starting")
             let setting = ChatSetting(
@@ -49,7 +47,6 @@ final class ChatComparison {
                 throw EngineError("\(engine.rawValue), \(scene.kind): \(error)")
             }
         }
-        return report
     }
 
     private func start(_ engine: ChatEngineKind, _ setting: ChatSetting) throws -> any ChatServer {
@@ -77,36 +74,44 @@ final class ChatComparison {
         try audience.connect()
         if scene.kind == .idle {
             Pause.seconds(options.seconds)
-            report.idle.append(
-                IdleResult(
-                    engine: engine, connections: try audience.connected(), accounts: scene.people,
-                    residentBytesBefore: empty.residentBytes,
-                    residentBytes: meter(server).residentBytes))
+            let (count, before) = (try audience.connected(), Double(empty.residentBytes))
+            let added = Double(meter(server).residentBytes) - before
+            report.add(
+                "idle", engine.rawValue,
+                [
+                    Figure("memory without connections", "MiB", before / 0x1p20),
+                    Figure("memory per connection", "KiB", added / Double(count) / 1_024),
+                    Figure("connections", count: count), Figure("accounts", count: scene.people),
+                ])
         } else {
-            let rates = scene.kind == .group ? [options.groupRate] : report.setup.rates
-            report.deliveries += try deliver(at: rates, engine, server, audience)
+            let rates = try scene.kind == .group ? [options.groupRate] : options.rateList()
+            try deliver(at: rates, engine, server, audience)
         }
     }
 
     /// Raises the rate until the server falls behind, and then reads its archive.
     private func deliver(
         at rates: [Int], _ engine: ChatEngineKind, _ server: any ChatServer, _ audience: Audience
-    ) throws -> [DeliveryResult] {
+    ) throws {
         ServerMeter.waitUntilQuiet { meter(server) }
         var last = try audience.perform(rate: rates[0], seconds: options.warmUp).tally
-        var runs: [(outcome: Audience.Outcome, usage: ServerUsage)] = []
+        var runs: [Delivery] = []
         for rate in rates {
             progress.note("\(engine.rawValue), \(last.scene.kind): \(rate) messages a second")
             let (before, start) = (meter(server), Meter.now())
             let outcome = try audience.perform(rate: rate, seconds: options.seconds)
             let seconds = Double(Meter.now() - start) / 1e9
-            runs.append((outcome, ServerUsage(from: before, to: meter(server), seconds: seconds)))
+            let usage = ServerUsage(from: before, to: meter(server), seconds: seconds)
+            runs.append(Delivery(tally: outcome.tally, lateness: outcome.lateness, usage: usage))
+            if let error = outcome.error {
+                report.note("\(engine.rawValue) at \(rate)/s: \(error)")
+            }
             last = outcome.tally
             if !last.isSustained { break }
         }
         progress.note("\(engine.rawValue), \(last.scene.kind): reading the archive")
         let archived = try server.archived(last: last.numbers.upperBound - 1)
-        return runs.map { DeliveryResult(engine, $0.outcome, $0.usage, archived: archived) }
+        report.add(runs, of: engine, rates: rates, seconds: options.seconds, archived: archived)
     }
 
     private func meter(_ server: any ChatServer) -> ServerMeter {

@@ -19,7 +19,7 @@ struct ServerOptions: ParsableArguments {
     )
     var port = 23_000
 
-    @Flag(help: "One JSON object per result and line instead of the table.")
+    @Flag(help: "One JSON object per result and line instead of tables; goals follow.")
     var json = false
 
     func validate() throws { try Self.check(port, in: 1_024...60_000, "--port") }
@@ -27,12 +27,16 @@ struct ServerOptions: ParsableArguments {
     /// The path of `magpie`.
     func program() throws -> String { try PeerProgram.path(.magpie, given: magpie) }
 
-    /// Runs `measure` with a directory that is removed afterwards, and prints its lines.
-    func printLines(of measure: (String) throws -> [String]) throws {
+    /// Runs `body` with a directory that is removed afterwards, and prints what it has reported.
+    func measure(_ suite: String, plot: String? = nil, _ body: (String, Report) throws -> Void)
+        throws
+    {
         signal(SIGPIPE, SIG_IGN)
+        let (renderer, report) = (try Renderer(json: json, plot: plot), Report(suite))
         let root = try Files.makeScratchDirectory(in: directory)
         defer { Files.remove(root) }
-        for line in try measure(root) { Terminal.out(line) }
+        try body(root, report)
+        try renderer.show(report, measuredIn: root)
     }
 
     static func check<Value: Comparable>(

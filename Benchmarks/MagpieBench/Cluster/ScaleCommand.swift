@@ -47,8 +47,8 @@ struct ScaleCommand: ParsableCommand {
 
     func run() throws {
         let sizes = try sizes()
-        var results: [ScaleResult] = []
-        try servers.printLines { root in
+        try servers.measure("scale", plot: plot) { root, report in
+            var results: [ScaleResult] = []
             let progress = Progress(steps: sizes.count)
             defer { progress.end() }
             for size in sizes {
@@ -57,8 +57,12 @@ struct ScaleCommand: ParsableCommand {
                 defer { Files.remove(directory) }
                 results.append(try ScaleRun(self, size: size, directory: directory).perform())
             }
-            return servers.json ? try results.map(JSONLine.of) : ScaleReport(results: results).lines
+            for result in results {
+                report.add("\(result.nodes.count) nodes", "magpie", result.figures)
+            }
+            guard results.count > 1, let large = results.last else { return }
+            let forecast = ScaleForecast(small: results[results.count - 2], large: large)
+            for sentence in forecast.sentences { report.note(sentence) }
         }
-        if let plot { try Files.write(ScaleReport(results: results).svg, to: plot) }
     }
 }

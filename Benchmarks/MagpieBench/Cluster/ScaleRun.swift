@@ -4,9 +4,9 @@ import NIOCore
 import NIOPosix
 
 /// What one cluster measured.
-struct ScaleResult: Encodable {
+struct ScaleResult {
     /// What a message costs one node.
-    struct Node: Encodable {
+    struct Node {
         let cpuMicroseconds: Double
         let busiestThreadMicroseconds: Double
         let writtenBytes: Double
@@ -16,7 +16,6 @@ struct ScaleResult: Encodable {
         let otherMegabytes: Double
     }
 
-    let workload = "scale"
     let nodes: [Node]
     let shards: Int
     let messages: Int
@@ -30,6 +29,28 @@ struct ScaleResult: Encodable {
 
     func mean(_ cost: (Node) -> Double) -> Double {
         nodes.map(cost).reduce(0, +) / Double(nodes.count)
+    }
+
+    /// The means of the nodes, then the whole cluster's figures, and then each node's.
+    var figures: [Figure] {
+        let costs: [(metric: String, unit: String, value: (Node) -> Double)] = [
+            ("processor time", "µs", \.cpuMicroseconds),
+            ("busiest thread", "µs", \.busiestThreadMicroseconds),
+            ("stored", "B", \.storedBytes), ("written", "B", \.writtenBytes),
+        ]
+        let whole = [
+            Figure("sent on loopback", "B", networkBytes),
+            Figure("MB of log and ballast, not in stored", "", mean(\.otherMegabytes)),
+            Figure("cores of an idle node, in processor time", "", idleCores),
+            Figure("messages a second on this one machine", "", rate),
+            Figure("shards of all kinds", count: shards), Figure("messages", count: messages),
+            Figure("errors", count: errors),
+            Figure("cores used by other processes", "", otherCores),
+        ]
+        let each = nodes.enumerated().flatMap { index, node in
+            costs.map { Figure("node \(index + 1): \($0.metric)", $0.unit, $0.value(node)) }
+        }
+        return costs.map { Figure($0.metric, $0.unit, mean($0.value)) } + whole + each
     }
 }
 

@@ -10,7 +10,7 @@ struct CostCommand: ParsableCommand {
             who are online: alone and in batches of \(CostLoad.batch.messagesPerStep), in protobuf \
             and in JSON. It counts all threads, with the work that follows later, and subtracts \
             what the node uses when idle. The counts hardly depend on what else the machine does. \
-            Each program takes about two minutes. Prints a table in Markdown.
+            Each program takes about two minutes. Prints tables in Markdown.
 
             Needed: the program magpie (built beside this one), a C compiler, and valgrind:
               \(Callgrind.advice)
@@ -49,14 +49,12 @@ struct CostCommand: ParsableCommand {
         if let profiles, (try? Files.makeDirectory(profiles)) == nil {
             throw UsageError("--profiles: cannot create the directory \(profiles)")
         }
-        try servers.printLines { root in
+        try servers.measure("cost") { root, report in
             let progress = Progress(steps: programs.count * CostRun.steps(of: self))
             defer { progress.end() }
-            let results = try programs.enumerated().map { index, program in
-                try CostRun(program, number: index + 1, self, in: root, progress).perform()
+            for (index, program) in programs.enumerated() {
+                try CostRun(program, number: index + 1, self, in: root, progress).perform(report)
             }
-            return servers.json
-                ? try results.joined().map(JSONLine.of) : CostTable(programs: results).lines
         }
     }
 

@@ -1,7 +1,7 @@
 import WireProtocol
 
 /// How the messages of `magpie-bench cost` arrive. A step begins when the last one is answered.
-enum CostLoad: String, Codable, CaseIterable, Sendable {
+enum CostLoad: String, CaseIterable, Sendable {
     case lone, batch
 
     /// One message: who sends it, and into which of that person's groups.
@@ -38,7 +38,7 @@ enum CostLoad: String, Codable, CaseIterable, Sendable {
 }
 
 /// The encodings of the protocol, by the names that people know.
-enum CostEncoding: String, Codable, CaseIterable, Sendable {
+enum CostEncoding: String, CaseIterable, Sendable {
     case protobuf, json
 
     var wire: WireEncoding { self == .json ? .json : .binary }

@@ -47,13 +47,13 @@ final class CostRun {
     }
 
     /// Counts everything, and ends the server.
-    func perform() throws -> [CostResult] {
+    func perform(_ report: Report) throws {
         defer {
             // A graceful stop waits for timers, and the clock is held.
             nodes.process.kill()
             nodes.stop()
         }
-        do { return try countAll() } catch {
+        do { try countAll(report) } catch {
             let ending =
                 nodes.process.isRunning ? "" : "; it ended with: \(nodes.process.lastWords)"
             throw EngineError("\(program): \(error)\(ending)")
@@ -62,13 +62,15 @@ final class CostRun {
 
     private var server: Int32 { nodes.process.identifier }
 
-    private func countAll() throws -> [CostResult] {
+    private func countAll(_ report: Report) throws {
         let version = PeerProgram.version(program, log: directory + "/version.log")
+        let engine = number == 1 ? "magpie" : "program \(number)"
+        report.describe(engine, version: version, settings: program)
         let users = try loop.wait { [api = nodes.clients[0]] in try await Self.populate(api) }
         try clock.hold()
         try callgrind.begin(in: server)
         var knownIdle: IdleCost?
-        return try options.encodings.flatMap { encoding in
+        for encoding in options.encodings {
             progress.step("warming up, \(encoding)")
             let sockets = CostSockets(encoding, users, port: options.servers.port, on: loop)
             defer { sockets.close() }
@@ -78,14 +80,13 @@ final class CostRun {
             try settle()
             let idle = try knownIdle ?? countIdle()
             knownIdle = idle
-            return try options.loads.map { load in
+            for load in options.loads {
                 progress.step("counting \(load), \(encoding)")
                 let sample = try count("\(load)-\(encoding)") {
                     try play(load, steps: load.steps, on: sockets)
                     try settle()
                 }
-                return CostResult(
-                    program: program, version: version, load, encoding, sample, less: idle)
+                report.add("\(load), \(encoding)", engine, idle.figures(of: sample, load))
             }
         }
     }

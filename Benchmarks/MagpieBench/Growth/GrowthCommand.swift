@@ -53,7 +53,7 @@ struct GrowthCommand: ParsableCommand {
     }
 
     func run() throws {
-        try servers.printLines { root in
+        try servers.measure("growth") { root, report in
             let loop = MultiThreadedEventLoopGroup.singleton.any()
             let nodes = try MagpieNodes(
                 try servers.program(), count: 1, directory: root, port: servers.port, loop: loop)
@@ -64,28 +64,7 @@ struct GrowthCommand: ParsableCommand {
             let writers = try Writers(
                 count: ReplicationEngine.magpie.connections, groups: conversations,
                 api: nodes.clients[0], port: servers.port, loop: loop)
-            let results = try run.perform(writers, inFlight: inFlight)
-            return servers.json ? try results.map(JSONLine.of) : Self.table(results)
+            try run.perform(writers, inFlight: inFlight, report: report)
         }
-    }
-
-    /// A column for each window.
-    private static func table(_ results: [GrowthResult]) -> [String] {
-        func row(_ name: String, digits: Int = 0, _ value: (GrowthResult) -> Double) -> [String] {
-            [name] + results.map { ResultTable.figure(value($0), digits: digits) }
-        }
-        return ResultTable.aligned([
-            row("Around so many messages") { Double($0.messages) },
-            row("Messages a second") { $0.rate },
-            row("The same, over the first window's", digits: 2) { $0.rate / results[0].rate },
-            row("Processor ms per 1,000 messages", digits: 1) { $0.cpuMsPerThousand },
-            row("p50, ms", digits: 1) { $0.p50Ms },
-            row("p99, ms", digits: 1) { $0.p99Ms },
-            row("Bytes written to disk per message") { $0.deviceBytesPerMessage },
-            row("Resident MiB at the end") { Double($0.residentBytes >> 20) },
-            row("Seconds", digits: 1) { $0.seconds },
-            row("Refusals and broken connections") { Double($0.errors) },
-            row("Cores used by other processes", digits: 2) { $0.otherCores },
-        ])
     }
 }

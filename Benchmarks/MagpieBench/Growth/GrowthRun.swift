@@ -1,19 +1,3 @@
-/// What one window of messages measured.
-struct GrowthResult: Encodable {
-    let workload = "growth"
-    /// So many were stored in the middle of the window.
-    let messages: Int
-    let seconds: Double
-    let rate: Double
-    let cpuMsPerThousand: Double
-    let p50Ms: Double
-    let p99Ms: Double
-    let deviceBytesPerMessage: Double
-    let residentBytes: UInt64
-    let errors: Int
-    let otherCores: Double
-}
-
 /// Measures windows of one unbroken load, so that each inherits the merges that are still due.
 final class GrowthRun {
     private static let steps = 20
@@ -29,35 +13,33 @@ final class GrowthRun {
         (self.windows, self.meter) = (windows, meter)
     }
 
-    func perform(_ writers: Writers, inFlight: Int) throws -> [GrowthResult] {
+    func perform(_ writers: Writers, inFlight: Int, report: Report) throws {
         defer { progress.end() }
         progress.note("waiting for the new node to come to rest")
         ServerMeter.waitUntilQuiet(meter)
-        return try writers.write(inFlight: inFlight) { load in
-            try windows.map { try measure($0, load) }
+        try writers.write(inFlight: inFlight) { load in
+            for window in windows {
+                let middle = window.lowerBound + window.count / 2
+                report.add("\(middle.grouped) messages", "magpie", try measure(window, load))
+            }
         }
     }
 
-    private func measure(_ range: Range<Int>, _ load: Writers.Load) throws -> GrowthResult {
+    private func measure(_ range: Range<Int>, _ load: Writers.Load) throws -> [Figure] {
         try wait(for: range.lowerBound, load)
         let before = meter()
         let (window, seconds) = try load.window { try wait(for: range.upperBound, load) }
-        let (after, count) = (meter(), Double(window.acknowledged))
-        return GrowthResult(
-            messages: range.lowerBound + range.count / 2, seconds: seconds, rate: count / seconds,
-            cpuMsPerThousand: (after.cpuSeconds - before.cpuSeconds) * 1e6 / count,
-            p50Ms: window.latencies.microseconds(at: 50) / 1_000,
-            p99Ms: window.latencies.microseconds(at: 99) / 1_000,
-            deviceBytesPerMessage: Double(after.device.bytes - before.device.bytes) / count,
-            residentBytes: after.residentBytes, errors: window.errors,
-            otherCores: max(0, after.othersCPUSeconds - before.othersCPUSeconds) / seconds)
+        let usage = ServerUsage(from: before, to: meter(), seconds: seconds)
+        return [Figure("rate", "messages/s", Double(window.acknowledged) / seconds)]
+            + usage.figures(per: "message", count: window.acknowledged) + window.latencies.figures
+            + [Figure("errors", count: window.errors)]
     }
 
     private func wait(for count: Int, _ load: Writers.Load) throws {
         let total = windows.last?.upperBound ?? count
         while case let sent = try load.sent(), sent < count {
             while stepsShown <= sent * Self.steps / total {
-                progress.step("\(ResultTable.number(Double(sent))) messages")
+                progress.step("\(sent.grouped) messages")
                 stepsShown += 1
             }
             Pause.milliseconds(20)

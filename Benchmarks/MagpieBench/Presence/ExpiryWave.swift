@@ -29,6 +29,19 @@ struct ExpiryWave {
 
     func deadlineMs(of user: UserID) -> Milliseconds { startMs + user.high % 1_000 }
 
+    /// A lag that outlasted the wait counts against Magpie: its own is infinite, and a peer's is
+    /// only as long as the wait.
+    func figures(isPeer: Bool) -> [Figure] {
+        let lags = lagsMs.map { $0.isInfinite && isPeer ? Double(patienceMs) : $0 }.sorted()
+        let share = Double(lagsMs.count { $0 <= 2_000 }) / Double(lagsMs.count)
+        return [
+            Figure("lag p50", "ms", lags.percentile(0.5)),
+            Figure("lag p99.9", "ms", lags.percentile(0.999)),
+            Figure("told within 2 s", "%", 100 * share),
+            Figure("longest slice", "ms", longestSliceMs),
+        ]
+    }
+
     mutating func noteExpiry(of user: UserID, atMs: Milliseconds) {
         let place = Int(user.low / 10)
         guard user.low % 10 == 0, place < lagsMs.count, lagsMs[place] == .infinity,

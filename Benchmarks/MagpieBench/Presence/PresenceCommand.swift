@@ -46,6 +46,8 @@ struct PresenceCommand: ParsableCommand {
         guard (1...100).contains(runs ?? 1) else { throw ValidationError("--runs: from 1 to 100") }
     }
 
+    private static let patienceMs: UInt64 = 10_000
+
     private var runCount: Int { runs ?? (scale == .quick ? 1 : 3) }
 
     private var sizes: [Int] {
@@ -54,25 +56,23 @@ struct PresenceCommand: ParsableCommand {
     }
 
     func run() throws {
+        let (renderer, report) = (try Renderer(json: json), Report("presence"))
         // The path of a Unix socket must be short, and nothing here needs a disk.
         let directory = try Files.makeScratchDirectory(in: "/tmp")
         defer { Files.remove(directory) }
         let program = PeerProgram.find("valkey-server") ?? PeerProgram.find("redis-server")
         let peer = program.map { Peer(program: $0, directory: directory) }
-        let setting = [
-            "magpie: Magpie \(Versions.magpie); \(MagpiePresence.settings).",
-            peer.map { "\($0.name): \($0.version); \(ValkeyPresence.settings)." }
-                ?? "Missing: Valkey. Run Tools/bench presence, or put valkey-server on PATH.",
-            "Runs: \(runCount).",
-            "\(Meter.processor), kernel \(Meter.kernel), load average \(ServerMeter.loadAverage) "
-                + "before, magpie-bench \(Versions.bench).",
-        ]
-        let report = PresenceReport(results: try measure(beside: peer, in: directory))
-        let objects: [any Encodable] = [SettingLine(lines: setting)] + report.results + report.goals
-        let lines =
-            json
-            ? try objects.map { try JSONLine.of($0) } : report.sections.flatMap(\.lines) + setting
-        for line in lines { Terminal.out(line) }
+        report.describe(
+            "magpie", version: "Magpie \(Versions.magpie)", settings: MagpiePresence.settings)
+        if let peer {
+            report.describe(peer.name, version: peer.version, settings: ValkeyPresence.settings)
+            report.note("A peer's lag of \(Self.patienceMs) ms stands for a longer one.")
+        } else {
+            report.note("Missing: Valkey. Run Tools/bench presence, or put valkey-server on PATH.")
+        }
+        report.note("Rounds: \(runCount).")
+        try measure(beside: peer, in: directory, report: report)
+        try renderer.show(report, measuredIn: directory)
     }
 
     private struct Peer {
@@ -86,30 +86,22 @@ struct PresenceCommand: ParsableCommand {
         }
     }
 
-    private func measure(beside peer: Peer?, in directory: String) throws -> [PresenceResult] {
+    private func measure(beside peer: Peer?, in directory: String, report: Report) throws {
         // A run takes about as long for its waits as for five million users.
         let progress = Progress(
             weights: sizes.flatMap { Array(repeating: Double($0) + 5e6, count: runCount) })
         defer { progress.end() }
-        return try sizes.flatMap { users in
+        for users in sizes {
             let run = PresenceRun(
-                users: users, operations: min(2 * users, 2_000_000), patienceMs: 10_000)
-            var samples: [String: [[PresenceMeasure: Double]]] = [:]
+                users: users, operations: min(2 * users, 2_000_000), patienceMs: Self.patienceMs)
+            let workload = "\(users.grouped) users"
             for number in 1...runCount {
-                let what = "\(ResultTable.number(Double(users))) users, run \(number)"
-                progress.step("magpie, \(what)")
-                samples["magpie", default: []].append(try run.measure(MagpiePresence()))
+                progress.step("magpie, \(workload), run \(number)")
+                report.add(workload, "magpie", try run.measure(MagpiePresence()))
                 guard let peer else { continue }
-                progress.note("\(peer.name), \(what)")
+                progress.note("\(peer.name), \(workload), run \(number)")
                 let store = try ValkeyPresence(program: peer.program, directory: directory)
-                samples[peer.name, default: []].append(try run.measure(store))
-            }
-            return PresenceMeasure.allCases.flatMap { measure in
-                samples.sorted { $0.key < $1.key }.compactMap { engine, samples in
-                    let values = samples.compactMap { $0[measure] }
-                    return values.isEmpty
-                        ? nil : PresenceResult(measure, of: engine, in: run, values)
-                }
+                report.add(workload, peer.name, try run.measure(store))
             }
         }
     }

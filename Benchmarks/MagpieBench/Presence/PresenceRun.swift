@@ -9,8 +9,8 @@ struct PresenceRun {
     let operations: Int
     let patienceMs: Milliseconds
 
-    /// Measures the store and closes it. A lag that outlasted the run's patience is infinite.
-    func measure(_ store: some PresenceStore) throws -> [PresenceMeasure: Double] {
+    /// Measures the store and closes it.
+    func measure(_ store: some PresenceStore) throws -> [Figure] {
         defer { store.close() }
         func residentBytes() -> Double {
             Double(ServerMeter(servers: [store.process], directory: "/").residentBytes)
@@ -20,18 +20,17 @@ struct PresenceRun {
             try work()
             return Self.processorNs(of: store.process) - start
         }
-        var figures: [PresenceMeasure: Double] = [:]
         Meter.trim()
         let empty = residentBytes()
         let everybody = (0..<UInt64(users)).lazy.map { UserID(number: $0) }
-        figures[.connect] = try cost { try store.refresh(everybody) } / Double(users)
+        let connect = try cost { try store.refresh(everybody) } / Double(users)
         let refreshStartMs = ExpiryWave.nowMs
-        figures[.refresh] = try cost { try store.refresh(drawn(seed: 1)) } / Double(operations)
+        let refresh = try cost { try store.refresh(drawn(seed: 1)) } / Double(operations)
         // Moving a deadline takes about as long as a refresh. The wave allows twice that.
         let leadMs =
             2 * (ExpiryWave.nowMs - refreshStartMs) * UInt64(users / 10) / UInt64(operations)
-        figures[.lookUp] = try cost { try store.lookUp(drawn(seed: 2)) } / Double(operations)
-        figures[.memory] = (residentBytes() - empty) / Double(users)
+        let lookUp = try cost { try store.lookUp(drawn(seed: 2)) } / Double(operations)
+        let memory = (residentBytes() - empty) / Double(users)
 
         var wave = ExpiryWave(
             among: users, startMs: ExpiryWave.nowMs + 500 + leadMs, patienceMs: patienceMs)
@@ -39,16 +38,16 @@ struct PresenceRun {
         guard ExpiryWave.nowMs < wave.startMs else {
             throw EngineError("deadlines passed while they were set; let nothing else run")
         }
-        figures[.expiry] = try cost { try store.listen(&wave) } / Double(max(1, wave.toldCount))
+        let expiry = try cost { try store.listen(&wave) } / Double(max(1, wave.toldCount))
         guard wave.wrongCount == 0 else {
             throw EngineError("\(wave.wrongCount) expiries were early, repeated or not due")
         }
-        let lags = wave.lagsMs.sorted()
-        figures[.lagMedian] = lags.percentile(0.5)
-        figures[.lagTail] = lags.percentile(0.999)
-        figures[.toldInTime] = 100 * Double(lags.count { $0 <= 2_000 }) / Double(lags.count)
-        figures[.longestSlice] = wave.longestSliceMs
-        return figures
+        let times = [
+            ("connect", connect), ("refresh", refresh), ("look-up", lookUp), ("expiry", expiry),
+        ]
+        return [Figure("memory", "B per user", memory)]
+            + times.map { Figure($0, "processor ns", $1) }
+            + wave.figures(isPeer: !(store is MagpiePresence))
     }
 
     private func drawn(seed: UInt64) -> some Sequence<UserID> {

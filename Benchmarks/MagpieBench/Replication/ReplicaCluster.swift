@@ -36,7 +36,7 @@ extension ReplicaCluster {
 }
 
 /// What stands of the messages that were acknowledged.
-struct Verdict: Codable, Sendable {
+struct Verdict: Sendable {
     /// Acknowledged and not there.
     var lost: Int
     /// More than once there; nil where the engine cannot tell.

@@ -75,7 +75,7 @@ struct ReplicationCommand: ParsableCommand {
     @Option(help: "The first of about 300 ports on 127.0.0.1, and as many 1,000 above.")
     var port = 21_000
 
-    @Flag(help: "One JSON object per result and line instead of tables.")
+    @Flag(help: "One JSON object per result and line instead of tables; goals follow.")
     var json = false
 
     func validate() throws {
@@ -101,18 +101,23 @@ struct ReplicationCommand: ParsableCommand {
         signal(SIGPIPE, SIG_IGN)
         let engines = try ReplicationEngine.parse(engines)
         let programs = try engines.map { ($0, try program($0)) }
+        let (renderer, report) = (try Renderer(json: json), Report("replication"))
         let root = try Files.makeScratchDirectory(in: directory)
         defer { Files.remove(root) }
-        var setup = makeSetup(programs, in: root)
-        setup.syncsPerSecondAlone = try DiskProbe.perform(
-            processes: 1, directory: root, seconds: 2)
-        setup.syncsPerSecondOfThree = try DiskProbe.perform(
-            processes: ClusterSetting.servers, directory: root, seconds: 2)
-        let (loads, kills) = try ReplicationRun(self, in: root).perform()
-        setup.loadAverageAfter = ServerMeter.loadAverage
-        let report = ReplicationReport(setup: setup, loads: loads, kills: kills)
-        let lines = json ? try report.jsonLines() : ReplicationTable(report: report).lines
-        for line in lines { Terminal.out(line) }
+        describe(programs, in: root, to: report)
+        let syncs = try [1, ClusterSetting.servers].map { count in
+            try DiskProbe.perform(processes: count, directory: root, seconds: 2)
+                .map { Int($0).grouped }.joined(separator: ", ")
+        }
+        report.note(
+            "fdatasync of 300 B a second: \(syncs[0]) alone; \(syncs[1]) in each of three "
+                + "processes at once.")
+        report.note(
+            "\(repetitions) rounds of \(seconds) s, fresh servers each, after \(warmUp) s of load "
+                + "that do not count. \(kills) kills with \(ReplicationRun.killInFlight) in flight."
+        )
+        try ReplicationRun(self, in: root, report: report).perform()
+        try renderer.show(report, measuredIn: root)
     }
 
     /// The path of an engine's server.
@@ -124,14 +129,10 @@ struct ReplicationCommand: ParsableCommand {
         }
     }
 
-    private func makeSetup(_ programs: [(ReplicationEngine, String)], in root: String)
-        -> ReplicationSetup
-    {
-        var setup = ReplicationSetup(
-            repetitions: repetitions, seconds: seconds, warmUpSeconds: warmUp)
+    private func describe(
+        _ programs: [(ReplicationEngine, String)], in root: String, to report: Report
+    ) {
         for (engine, path) in programs {
-            setup.versions[engine.rawValue] = PeerProgram.version(
-                path, log: "\(root)/\(engine).version")
             let connections = connections ?? engine.connections
             let text =
                 switch engine {
@@ -141,8 +142,10 @@ struct ReplicationCommand: ParsableCommand {
                 case .etcd: EtcdCluster.settings
                 case .nats, .natsDefault: NatsCluster.settings(engine, streams: natsStreams)
                 }
-            setup.settings[engine.rawValue] = "\(text); at most \(connections) connections"
+            report.describe(
+                engine.rawValue, version: PeerProgram.version(path, log: "\(root)/version.log"),
+                settings: "\(text); at most \(connections) connections; acknowledged: "
+                    + engine.durability)
         }
-        return setup
     }
 }

@@ -13,15 +13,17 @@ final class ReplicationRun {
     private let engines: [ReplicationEngine]
     private let levels: [Int]
     private let root: String
+    private let report: Report
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     private let progress: Progress
     private var starts = 0
     private var probes = 0
 
     /// The servers' data goes below `root`.
-    init(_ options: ReplicationCommand, in root: String) throws {
+    init(_ options: ReplicationCommand, in root: String, report: Report) throws {
         self.options = options
         self.root = root
+        self.report = report
         engines = try ReplicationEngine.parse(options.engines)
         levels = try options.levels()
         progress = Progress(
@@ -35,32 +37,29 @@ final class ReplicationRun {
     }
 
     /// Measures everything.
-    func perform() throws -> (loads: [LoadMeasurement], kills: [KillMeasurement]) {
+    func perform() throws {
         defer { try? group.syncShutdownGracefully() }
-        var loads: [LoadMeasurement] = []
-        var kills: [KillMeasurement] = []
         for repetition in 0..<options.repetitions {
             // Another engine is first in each repetition.
             for place in engines.indices {
                 let engine = engines[(place + repetition) % engines.count]
-                loads += try withCluster(engine, isDeduplicated: false, load)
+                try withCluster(engine, isDeduplicated: false, load)
             }
         }
         for _ in 0..<options.kills {
             for engine in Self.killed(engines) {
-                kills.append(try withCluster(engine, isDeduplicated: true, kill))
+                try withCluster(engine, isDeduplicated: true, kill)
             }
         }
         progress.end()
-        return (loads, kills)
     }
 
     // MARK: A cluster's life
 
-    private func withCluster<Result>(
+    private func withCluster(
         _ engine: ReplicationEngine, isDeduplicated: Bool,
-        _ body: (any ReplicaCluster) throws -> Result
-    ) throws -> Result {
+        _ body: (any ReplicaCluster) throws -> Void
+    ) throws {
         starts += 1
         let directory = "\(root)/\(starts)-\(engine.rawValue)"
         let setting = ClusterSetting(
@@ -81,7 +80,7 @@ final class ReplicationRun {
         }
         progress.note("starting \(engine.rawValue)")
         try cluster.start()
-        return try body(cluster)
+        try body(cluster)
     }
 
     /// Waits for a future of the load generator, for so long.
@@ -106,10 +105,9 @@ final class ReplicationRun {
 
     // MARK: Load
 
-    private func load(_ cluster: any ReplicaCluster) throws -> [LoadMeasurement] {
+    private func load(_ cluster: any ReplicaCluster) throws {
         let loop = group.any()
         var last: UInt64 = 0
-        var all: [LoadMeasurement] = []
         ServerMeter.waitUntilQuiet { ServerMeter(servers: cluster.servers, directory: root) }
         for inFlight in levels {
             progress.step("\(cluster.engine.rawValue), \(inFlight) in flight")
@@ -137,22 +135,19 @@ final class ReplicationRun {
             // Indexing, merges and flushes that the window left behind count, too.
             ServerMeter.waitUntilQuiet { ServerMeter(servers: cluster.servers, directory: root) }
             let rested = ServerMeter(servers: cluster.servers, directory: root)
-            all.append(
-                LoadMeasurement(
-                    engine: cluster.engine, inFlight: inFlight, seconds: seconds,
-                    acknowledged: window.acknowledged,
-                    p50Us: window.latencies.microseconds(at: 50),
-                    p99Us: window.latencies.microseconds(at: 99),
-                    p999Us: window.latencies.microseconds(at: 99.9),
-                    cpuSeconds: rested.cpuSeconds - before.cpuSeconds,
-                    clientCPUSeconds: after.clientCPUSeconds - before.clientCPUSeconds,
-                    otherCPUSeconds: after.othersCPUSeconds - before.othersCPUSeconds,
-                    deviceBytes: after.device.bytes - before.device.bytes,
-                    deviceFlushes: after.device.flushes - before.device.flushes,
-                    residentBytes: after.residentBytes, errors: window.errors,
-                    reason: window.reason, findableSeconds: findable))
+            var usage = ServerUsage(from: before, to: after, seconds: seconds)
+            usage.cpuSeconds = rested.cpuSeconds - before.cpuSeconds
+            let shards = options.shards.map { ", \($0) shard\($0 == 1 ? "" : "s")" } ?? ""
+            let (workload, engine) = ("\(inFlight) in flight\(shards)", cluster.engine.rawValue)
+            let own = [
+                Figure("rate", "messages/s", Double(window.acknowledged) / seconds),
+                Figure("longest time until a search finds a message", "s", findable),
+                Figure("errors", count: window.errors),
+            ]
+            let costs = usage.figures(per: "message", count: window.acknowledged)
+            report.add(workload, engine, own + window.latencies.figures + costs)
+            if window.errors > 0 { report.note("\(engine), \(workload): \(window.reason)") }
         }
-        return all
     }
 
     /// Probes every three seconds, and returns the longest time until a message was found.
@@ -169,7 +164,7 @@ final class ReplicationRun {
 
     // MARK: Kill
 
-    private func kill(_ cluster: any ReplicaCluster) throws -> KillMeasurement {
+    private func kill(_ cluster: any ReplicaCluster) throws {
         progress.step("\(cluster.engine.rawValue), kill -9 of the leader")
         let loop = group.any()
         let generator = try makeGenerator(
@@ -192,9 +187,16 @@ final class ReplicationRun {
         progress.note("reading \(cluster.engine.rawValue) back")
         let verdict = try cluster.verify(
             last: last, open: open, survivor: (victim + 1) % ClusterSetting.servers)
-        return KillMeasurement(
-            engine: cluster.engine, slotGap: Double(gaps.slot) / 1e9,
-            allGap: Double(gaps.all) / 1e9, sent: Int(last), unanswered: open.count,
-            verdict: verdict)
+        report.add(
+            "killed leader", cluster.engine.rawValue,
+            [
+                Figure("longest wait", "s", Double(gaps.slot) / 1e9),
+                Figure("nobody served", "s", Double(gaps.all) / 1e9),
+                Figure("sent", count: Int(last)), Figure("lost", count: verdict.lost),
+                Figure("repeated", count: verdict.repeated),
+                // These were never acknowledged, though they were repeated for 30 seconds.
+                Figure("unanswered", count: open.count),
+            ])
+        report.note("\(cluster.engine.rawValue) after a kill: \(verdict.method).")
     }
 }

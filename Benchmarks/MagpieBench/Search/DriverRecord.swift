@@ -33,41 +33,6 @@ struct DriverRecord: Codable, Equatable, Sendable {
     var reason: String?
 }
 
-extension [[DriverRecord]] {
-    /// Several runs of one driver as one: medians of what is one number, all samples, and the hits
-    /// of each run. What only some runs have is of those.
-    var merged: [DriverRecord] {
-        if count == 1 { return self[0] }
-        var places: [String: Int] = [:]
-        var values: [[Double]] = []
-        var merged: [DriverRecord] = []
-        for record in joined() {
-            let isHits = record.kind == .check || record.kind == .ranked
-            guard !isHits, let place = places[record.identity] else {
-                if !isHits { places[record.identity] = merged.count }
-                merged.append(record)
-                values.append([record.us ?? record.value].compactMap(\.self))
-                continue
-            }
-            if let value = record.us ?? record.value { values[place].append(value) }
-            if let samples = record.samples { merged[place].samples?.append(contentsOf: samples) }
-        }
-        for (place, values) in values.enumerated() where values.count > 1 {
-            let middle = BenchResult.median(values)
-            if merged[place].us != nil { merged[place].us = middle }
-            if merged[place].value != nil { merged[place].value = middle }
-        }
-        return merged
-    }
-}
-
-extension DriverRecord {
-    /// The same in all runs for what is measured again.
-    fileprivate var identity: String {
-        "\(kind) \(state?.rawValue ?? "") \(name ?? "") \(id ?? -1) \(order?.rawValue ?? "")"
-    }
-}
-
 /// In which state an index is searched.
 enum IndexState: String, Codable, CaseIterable, Sendable {
     /// Written in one go, then forced into one segment.

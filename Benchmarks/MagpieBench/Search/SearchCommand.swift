@@ -145,10 +145,9 @@ struct SearchCommand: ParsableCommand {
     func run() throws {
         let directory = try Files.makeDirectory(data + "/magpie-bench-\(getpid())")
         defer { Files.remove(directory) }
-        if let html { try Files.write("", to: html) }
+        let (renderer, report) = (try Renderer(json: json, html: html), Report("search"))
         let count = sysconf(Int32(_SC_NPROCESSORS_ONLN))
         try DriverProcess.pin(to: processor ?? max(0, count - 1))
-        let before = ServerMeter.loadAverage
         let settings = DriverSettings(
             tokens: directory + "/tokens", changes: directory + "/changes",
             queries: directory + "/queries", directory: directory, passes: passes,
@@ -159,30 +158,18 @@ struct SearchCommand: ParsableCommand {
         let run = try SearchRun(
             try messages(size), queries: queries ?? size.queries, checked: checks ?? size.checked,
             writeSeconds: writeSeconds, settings: settings)
-        let drivers = drivers ?? Self.beside("Benchmarks/search")
-        let results = try run.perform(
-            SearchEngineKind.parse(engines), runs: runs, limitSeconds: limitMinutes * 60
-        ) { $0.command(drivers: drivers, environment: venv ?? Self.beside(".venv-search")) }
-        var setting = results.engines.compactMap { engine in
-            results.about[engine].map { "\(engine.rawValue): \($0.version); \($0.settings)." }
-        }
-        setting += results.skipped.map { "Skipped: \($0)." }
-        setting += ["Data: \(run.data).", "Runs: \(runs)."]
-        if settings.states.contains(.writing) { setting.append(run.load) }
-        setting += [
-            "\(Meter.processor), all on processor \(processor ?? max(0, count - 1)), kernel "
-                + "\(Meter.kernel), \(Meter.fileSystem(data)), load average \(before) before "
-                + "and \(ServerMeter.loadAverage) after, magpie-bench \(Versions.bench)."
-        ]
-        let table = SearchTable(results: results, setting: setting)
-        for line in json ? try jsonLines(results, setting) : table.lines { Terminal.out(line) }
-        if let html {
-            try Files.write(
-                ResultPage(search: table, command: CommandLine.arguments).text, to: html)
-        }
-        let wrong = results.checks.filter { $0.engine == .magpie && $0.wrong + $0.wrongRanked > 0 }
-        if let first = wrong.first {
-            throw EngineError("wrong hits: \(first.examples.joined(separator: "; "))")
+        let drivers = drivers ?? Files.inCheckout("Benchmarks/search")
+        let wrongHits = try run.perform(
+            SearchEngineKind.parse(engines), runs: runs, limitSeconds: limitMinutes * 60,
+            report: report
+        ) { $0.command(drivers: drivers, environment: venv ?? Files.inCheckout(".venv-search")) }
+        report.note("Data: \(run.data).")
+        report.note("Rounds: \(runs), all on processor \(processor ?? max(0, count - 1)).")
+        report.note("A peer's times are without its call that finds nothing, but for no-hit.")
+        if settings.states.contains(.writing) { report.note(run.load) }
+        try renderer.show(report, measuredIn: data)
+        guard wrongHits.isEmpty else {
+            throw EngineError("wrong hits: \(wrongHits.prefix(3).joined(separator: "; "))")
         }
     }
 
@@ -193,26 +180,5 @@ struct SearchCommand: ParsableCommand {
             return SearchCorpus(synthetic: wanted ?? 200_000, seed: seed)
         }
         return wanted.map { base.recomposed($0, seed: seed) } ?? base
-    }
-
-    private func jsonLines(_ results: SearchResults, _ setting: [String]) throws -> [String] {
-        var lines = [try JSONLine.of(SettingLine(lines: setting))]
-        lines += try results.all.map { try JSONLine.of($0) }
-        lines += try (results.figures + results.components).map { try JSONLine.of($0) }
-        lines += try results.checks.map { try JSONLine.of($0) }
-        lines += try results.spreads.map { try JSONLine.of($0) }
-        return try lines + results.goals.map { try JSONLine.of($0) }
-    }
-
-    /// A place in the checkout: the current directory, or one above the program.
-    private static func beside(_ name: String) -> String {
-        var place = Files.program
-        if FileManager.default.fileExists(atPath: name) { return name }
-        while place.path != "/" {
-            place.deleteLastPathComponent()
-            let path = place.appendingPathComponent(name).path
-            if FileManager.default.fileExists(atPath: path) { return path }
-        }
-        return name
     }
 }

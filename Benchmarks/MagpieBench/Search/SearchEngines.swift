@@ -2,7 +2,7 @@ import Foundation
 import Glibc
 
 /// Search engines of the comparison, in the order of the columns.
-enum SearchEngineKind: String, CaseIterable, Codable, Sendable {
+enum SearchEngineKind: String, CaseIterable, Sendable {
     case magpie
     case tantivy
     case fts5
@@ -19,7 +19,7 @@ enum SearchEngineKind: String, CaseIterable, Codable, Sendable {
     }
 
     static func parse(_ names: String) throws -> [SearchEngineKind] {
-        let kinds = try names.split(separator: ",").map(engine)
+        let kinds = try names.split(separator: ",").map(engine).distinct
         if kinds.isEmpty { throw UsageError("no engines") }
         return kinds
     }

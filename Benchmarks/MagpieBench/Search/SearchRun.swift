@@ -61,10 +61,11 @@ struct SearchRun {
     /// is ended and not started again.
     ///
     /// - Parameter command: the program and first arguments of an engine's driver.
+    /// - Returns: examples of Magpie's wrong hits.
     func perform(
-        _ engines: [SearchEngineKind], runs: Int, limitSeconds: Int,
+        _ engines: [SearchEngineKind], runs: Int, limitSeconds: Int, report: Report,
         command: (SearchEngineKind) -> [String]
-    ) throws -> SearchResults {
+    ) throws -> [String] {
         let progress = Progress(
             weights: (0..<runs).flatMap { _ in
                 engines.flatMap { engine in settings.stages.map { $0.weight * engine.weight } }
@@ -85,22 +86,15 @@ struct SearchRun {
         }
         progress.end()
         let expectations = expectations()
-        let merged = engines.map { (engine: $0, records: (records[$0] ?? []).merged) }
-        let checks = merged.flatMap { engine, own in
-            check(engine, own, expectations, runs: records[engine]?.count ?? 0)
-        }
-        var results = SearchResults(merged, set, checks: checks)
-        if runs > 1 {
-            let single = (0..<runs).map { run in
-                SearchResults(
-                    engines.compactMap { engine in
-                        guard let own = records[engine], run < own.count else { return nil }
-                        return (engine, own[run])
-                    }, set, checks: [])
+        var wrongHits: [String] = []
+        for engine in engines {
+            for round in records[engine] ?? [] {
+                let checks = check(round, expectations)
+                report.add(engine, round, set, checks: checks)
+                if engine == .magpie { wrongHits += checks.flatMap(\.examples) }
             }
-            results.spreads = SearchSpread.of(single)
         }
-        return results
+        return wrongHits
     }
 
     /// Runs one driver.
@@ -154,17 +148,16 @@ struct SearchRun {
         return expectations
     }
 
-    /// How the hits of an engine in so many runs compare, state by state.
+    /// How the hits of one run of a driver compare, state by state.
     func check(
-        _ engine: SearchEngineKind, _ records: [DriverRecord],
-        _ expectations: [IndexState: SearchExpectations], runs: Int = 1
+        _ records: [DriverRecord], _ expectations: [IndexState: SearchExpectations]
     ) -> [SearchCheck] {
         let isStopped = records.contains { $0.kind == .stopped }
         return settings.states.compactMap { state in
             let own = records.filter { $0.state == state }
             guard own.contains(where: { $0.kind == .check }), let expected = expectations[state]
             else { return nil }
-            var check = SearchCheck(workload: "search", engine: engine, state: state)
+            var check = SearchCheck(state: state)
             for record in own {
                 guard let id = record.id, set.queries.indices.contains(id),
                     let wanted = expected[set.queries[id]]
@@ -191,7 +184,7 @@ struct SearchRun {
                             + "\(wanted.count)")
                 }
             }
-            let missing = runs * expected.count - check.queries
+            let missing = expected.count - check.queries
             if missing != 0, !isStopped {
                 check.wrong += abs(missing)
                 check.examples.append("\(missing) queries unanswered")

@@ -74,26 +74,14 @@ struct StorageCommand: ParsableCommand {
         for kind in kinds {
             if let advice = kind.missingAdvice { throw UsageError(advice) }
         }
-        // Before the measuring rather than after it.
-        if let html { try Files.write("", to: html) }
+        let renderer = try Renderer(json: json, html: html)
         let bodies = try MessageBodies(corpus: corpus, seed: seed)
         var scale = scale.scale
         scale.runs = runs ?? scale.runs
         let run = StorageRun(
             workloads: try Workload.parse(workloads), engines: kinds, scale: scale,
             directory: directory, bodies: bodies, seed: seed)
-        let results = try run.perform()
-        let table = ResultTable(
-            results: results, engines: kinds, fileSystem: Meter.fileSystem(data))
-        if json {
-            for result in results { Terminal.out(try JSONLine.of(result)) }
-            for verdict in table.verdicts.all { Terminal.out(try JSONLine.of(verdict)) }
-        } else {
-            for line in table.lines { Terminal.out(line) }
-        }
-        if let html {
-            try Files.write(ResultPage(table: table, command: CommandLine.arguments).text, to: html)
-        }
+        try renderer.show(run.perform(), measuredIn: data)
     }
 
     private func runCalibration(_ directory: String) throws {

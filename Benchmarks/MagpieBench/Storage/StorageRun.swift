@@ -35,8 +35,9 @@ struct StorageRun {
         }
     }
 
-    /// Measures; a result for each workload and engine, in the order of the workloads.
-    func perform() throws -> [BenchResult] {
+    /// Measures. In the report, workloads and engines have the order of their lists.
+    func perform() throws -> Report {
+        let report = Report("storage")
         let progress = Progress(weights: Self.weights(workloads, engines, scale), isQuiet: isQuiet)
         var all: [Measurement] = []
         defer { Files.remove(directory) }
@@ -64,7 +65,8 @@ struct StorageRun {
             }
         }
         progress.end()
-        return summarize(all)
+        add(all, to: report)
+        return report
     }
 
     private func performBare() throws -> Measurement {
@@ -76,21 +78,18 @@ struct StorageRun {
             countMax: scale.loneAppends)
     }
 
-    private func summarize(_ all: [Measurement]) -> [BenchResult] {
-        let names = engines.map(\.rawValue) + [BareDisk.name]
-        var results: [BenchResult] = []
-        for workload in workloads {
-            for name in names {
-                let own = all.filter { $0.workload == workload && $0.engine == name }
-                if own.isEmpty { continue }
-                let kind = EngineKind(rawValue: name)
-                results.append(
-                    BenchResult(
-                        own, scale: scale, version: kind?.version ?? "Linux",
-                        settings: kind?.settings ?? "fdatasync of 300 B in a prefilled file",
-                        data: scale.data(of: workload, bodies: bodies.source)))
-            }
+    private func add(_ all: [Measurement], to report: Report) {
+        for kind in engines {
+            report.describe(kind.rawValue, version: kind.version ?? "", settings: kind.settings)
         }
-        return results
+        report.note("Scale \(scale.name). Rounds: \(scale.runs).")
+        for workload in workloads {
+            for name in engines.map(\.rawValue) + [BareDisk.name] {
+                for one in all where one.workload == workload && one.engine == name {
+                    report.add(one)
+                }
+            }
+            report.note("Data: \(scale.data(of: workload, bodies: bodies.source)).")
+        }
     }
 }

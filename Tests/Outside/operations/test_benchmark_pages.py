@@ -1,9 +1,11 @@
-"""Tools/bench publish and draw: the pages show the saved results, and results are never mixed.
+"""The renderer of benchmarks, and Tools/bench publish and draw: tables and pages show the results
+with their losses, and results are never mixed.
 
-Only the first test reads real results. The others use a checkout of their own, in which a script
-stands in for magpie-bench.
+Only the tests of "this repository" read real results. The others have records of their own, or a
+checkout in which a script stands in for magpie-bench.
 """
 
+import json
 import math
 import os
 import shutil
@@ -14,10 +16,12 @@ import pytest
 from servers import ROOT
 
 sys.path.append(str(ROOT))
-from Benchmarks.publish import machine, plan
-from Benchmarks.publish.figures import Comparison, Goal, spread
-from Benchmarks.publish.measure import Measurement
-from Benchmarks.publish.results import Origin, Refusal, Results
+from Benchmarks.report import goals, suites
+from Benchmarks.report.figures import Row, select, spread
+from Benchmarks.report.publish import machine, plan
+from Benchmarks.report.publish.measure import Measurement
+from Benchmarks.report.publish.results import Origin, Results, rows
+from Benchmarks.report.records import Refusal
 
 # It names the engines in the file "engines", and fails for the benchmark in the file "broken".
 STAND_IN = """#!/bin/sh
@@ -25,18 +29,30 @@ echo "$1" >> calls
 if [ "$1" = "$(cat broken)" ]; then echo "no leader" >&2; exit 1; fi
 [ "$1" = cost ] || [ "$1" = scale ] || cat engines
 [ "$1" = presence ] || exit 0
-echo '{"measure": "refresh", "users": 10, "engine": "magpie", "value": 800}'
-echo '{"measure": "refresh", "users": 10, "engine": "valkey", "value": 200}'
+cat records
 """
-PEERS = ", ".join(f'"{peer}": "1.0"' for command in plan.COMMANDS for peer in command.peers)
-ENGINES = f'{{"versions": {{{PEERS}}}}}\n'
+ENGINES = "".join(
+    json.dumps({"engine": peer, "version": "1.0", "note": ""}) + "\n"
+    for command in plan.COMMANDS
+    for peer in command.peers
+)
 README = "# Magpie\n\n## How fast it is\n\nVery.\n\n## Limits\n\nFew.\n"
 
 
-def bench(root, *words):
+def records(suite, workload, metric, unit, **engines):
+    """What magpie-bench prints for each engine's values, which are those of its rounds."""
+    same = {"suite": suite, "workload": workload, "metric": metric, "unit": unit}
+    return "".join(
+        json.dumps(same | {"engine": engine, "round": number, "value": value}) + "\n"
+        for engine, values in engines.items()
+        for number, value in enumerate(values, 1)
+    )
+
+
+def bench(root, *words, program="report.publish"):
     path = f"{root / 'bin'}:{os.environ['PATH']}"
     return subprocess.run(
-        [sys.executable, "-B", "-m", "Benchmarks.publish", *words],
+        [sys.executable, "-B", "-m", f"Benchmarks.{program}", *words],
         cwd=root,
         env={**os.environ, "PATH": path},
         capture_output=True,
@@ -48,12 +64,14 @@ def bench(root, *words):
 class Checkout:
     def __init__(self, root):
         self.root, self.trial = root, root / ".build-results/trial"
-        for name in ("publish", "pages"):
+        for name in ("report", "pages"):
             shutil.copytree(ROOT / "Benchmarks" / name, root / "Benchmarks" / name)
         self.write("bin/magpie-bench", STAND_IN)
         self.write("bin/magpie", "#!/bin/sh\necho 9.9.9\n")
         self.write("bin/swift", "#!/bin/sh\necho Swift version 6.3\n")
         self.write("engines", ENGINES)
+        slow = {"magpie": [700, 800, 950], "valkey": [200]}
+        self.write("records", records("presence", "10 users", "refresh", "processor ns", **slow))
         self.write("broken", "")
         self.write("README.md", README)
         self.git("init")
@@ -89,6 +107,19 @@ def checkout(tmp_path):
 def test_the_pages_of_this_repository_show_its_saved_results():
     outcome = bench(ROOT, "draw", "--check")
     assert outcome.returncode == 0, outcome.stderr
+
+
+def test_the_goals_of_this_repository_find_their_rows_in_its_saved_results():
+    outcomes = [
+        one for part in Results(ROOT / "docs/benchmarks/results").parts.values() for one in part
+    ]
+    assert goals.GOALS.keys() <= suites.SUITES.keys()
+    for suite, own in goals.GOALS.items():
+        found = rows(outcomes, suite)
+        for goal in own:
+            is_judged = any(verdict.is_met is not None for verdict in goal.verdicts(found))
+            # Otherwise the goal misspells a metric or an engine.
+            assert is_judged or not select(found, goal.workloads), goal
 
 
 def test_a_loss_reaches_its_page_and_the_readme_and_an_edit_is_noticed(checkout):
@@ -178,8 +209,8 @@ def test_a_busy_machine_is_refused(measurement, monkeypatch):
 def test_a_disturbed_round_is_repeated_and_says_so(measurement, monkeypatch):
     monkeypatch.setattr(machine, "seconds_of_others", iter([0, 1e6, 1e6, 1e6]).__next__)
     assert measurement.perform(PRESENCE[:1]) == []
-    [record] = Results(measurement.results.folder).parts["presence"]
-    assert record.other_cores == 0 and record.failures[0].startswith("other programs used")
+    [outcome] = Results(measurement.results.folder).parts["presence"]
+    assert outcome.other_cores == 0 and outcome.failures[0].startswith("other programs used")
 
 
 def test_the_meters_see_another_program():
@@ -209,24 +240,99 @@ def test_a_part_keeps_to_one_version_of_its_peer(checkout, measurement):
         ([10, 20, 40], [12, 24, 48], "win"),
         ([10, 10, 10], [10.5, 10.5, 10.5], "level"),
         ([10, 10, 30], [20, 20, 20], "level"),
-        ([10, 10, 10], [math.inf] * 3, "win"),
         ([0, 0, 0], [0, 0, 0], "level"),
     ],
 )
 def test_one_rule_holds_for_both_sides_and_both_directions(own, other, verdict):
     opposite = {"win": "loss", "level": "level"}[verdict]
-    for is_lower_better, one, two, expected in [
-        (True, own, other, verdict),
-        (True, other, own, opposite),
-        (False, own, other, opposite),
-        (False, other, own, verdict),
+    for unit, one, two, expected in [
+        ("ms", own, other, verdict),
+        ("ms", other, own, opposite),
+        ("rows/s", own, other, opposite),
+        ("rows/s", other, own, verdict),
     ]:
-        assert Comparison("", "", {"magpie": one, "peer": two}, is_lower_better).verdict == expected
+        assert Row("", "", unit, {"magpie": one, "peer": two}).verdict == expected
 
 
-def test_the_best_peer_counts_and_a_missing_figure_meets_no_goal():
+def test_the_best_peer_counts_and_only_among_those_that_do_the_same_work():
     engines = {"magpie": [4, 6, 5], "slow": [9, 9, 9], "fast": [2, 2, 2], "absent": []}
-    row = Comparison("", "", engines)
-    assert (row.peer, spread(row.ratios, row.ratio)) == ("fast", "0.400 (0.333–0.500)")
-    assert [Goal("", value, at_least=2).is_met for value in (None, 1.99, 2)] == [False, False, True]
-    assert [Goal("", value, at_most=0).is_met for value in (None, 1, 0)] == [False, False, True]
+    row = Row("", "", "ms", engines | {"nats-default": [1], "magpie-cluster": [1]})
+    assert (row.peer, spread(*row.lead)) == ("fast", "0.400 (0.333–0.500)")
+    assert Row("", "", "", engines).ratio is None
+
+
+def test_an_endless_wait_is_a_loss_for_magpie_and_no_comparison_for_a_peer():
+    assert Row("", "", "ms", {"magpie": [math.inf], "peer": [10]}).verdict == "loss"
+    assert Row("", "", "ms", {"magpie": [10], "peer": [math.inf]}).ratio is None
+
+
+def test_a_goal_is_met_missed_or_not_measured():
+    found = [
+        Row(name, "m", "ms", {"magpie": own}) for name, own in (("a", [1.99]), ("b", [2, 2, 9]))
+    ]
+
+    def verdicts(*arguments, **options):
+        return [one.is_met for one in goals.Goal(*arguments, **options).verdicts(found)]
+
+    assert verdicts("a|b|c", "m", goals.own(), at_least=2) == [False, True, None]
+    assert verdicts("*|!a", "m", goals.own(), at_most=2) == [True]
+    assert verdicts("b", "m", goals.most(), at_most=2) == [False]
+    assert verdicts("a", "m", goals.lead(), at_least=1) == [None]
+    assert verdicts("a", "m", goals.over("b"), at_most=1) == [True]
+    assert verdicts("*", "m", goals.own(), at_least=2, name="all as one") == [False]
+
+
+def render(*words):
+    outcome = bench(ROOT, *map(str, words), program="report")
+    lines = [" ".join(line.split()) for line in outcome.stdout.splitlines()]
+    return outcome, lines
+
+
+def test_terminal_page_and_json_show_any_workload_and_metric(tmp_path):
+    path, page = tmp_path / "storage.jsonl", tmp_path / "page.html"
+    text = records("storage", "chat-page", "result", "pages/s", magpie=[150, 130, 140], a=[100] * 3)
+    text += records("storage", "<new>", "MB kept", "MB", magpie=[8], a=[9], b=[4])
+    path.write_text('{"note": "A <note>."}\n' + text)
+    _, lines = render("storage", path, "--html", page)
+    assert "| chat-page | pages/s | win | a | 1.40 (1.30–1.50) | 140 (130–150) | 100 |" in lines
+    assert "| <new>: MB kept | MB | **loss** | b | 0.500 | 8.00 | 9.00 | 4.00 |" in lines
+    assert "| chat-page, ratio to the best peer | **missed** | ≥ 3 | 1.40 |" in lines
+    assert "| restart, ratio to the best peer | not measured | ≥ 1 | – |" in lines
+    html = page.read_text()
+    assert '<circle class="win"' in html and "<b>loss</b>" in html and "A &lt;note&gt;." in html
+    assert "&lt;new&gt;: MB kept" in html and "<new>" not in html
+
+    outcome, lines = render("storage", path, "--json")
+    assert outcome.stdout.startswith(path.read_text())
+    assert json.loads(lines[-1]).items() >= {"reached": "1.40", "isReached": False}.items()
+
+
+def test_sizes_are_compared_with_the_first(tmp_path):
+    path, plot = tmp_path / "scale.jsonl", tmp_path / "scale.svg"
+    sizes = {"3 nodes": [300], "6 nodes": [150]}
+    path.write_text("".join(records("scale", n, "stored", "B", magpie=v) for n, v in sizes.items()))
+    _, lines = render("scale", path, "--plot", plot)
+    assert "| stored | B | 300 | 150 | 0.500 |" in lines
+    assert "| 6 nodes: stored, over that of 3 nodes | met | ≤ 0.65 | 0.500 |" in lines
+    assert "2.00 win" in plot.read_text()
+
+
+@pytest.mark.parametrize("end", ["\n", "\r\n"])
+def test_the_overview_shows_a_loss_and_names_a_store_without_results(tmp_path, end):
+    assert "has no results" in render("overview", tmp_path)[0].stderr
+    text = records("search", "one", "bytes/message", "B", magpie=[30], tantivy=[60], fts5=[15])
+    (tmp_path / "search.jsonl").write_text(f'{text}{{"goal": "≤ 30"}}\n'.replace("\n", end))
+    _, lines = render("overview", tmp_path)
+    assert (
+        "| size of one segment | B per message | **loss** | fts5 | 0.500 | 30.0 | 15.0 |" in lines
+    )
+    assert '<circle class="loss"' in (tmp_path / "overview.svg").read_text()
+    for name in ("overview.html", "overview.md"):
+        assert "blobs: not measured" in (tmp_path / name).read_text()
+
+
+@pytest.mark.parametrize("line", ['{"metric":', '{"metric": "memory", "value": 1}', "7"])
+def test_a_damaged_result_is_an_error(tmp_path, line):
+    (tmp_path / "presence.jsonl").write_text(f'{{"note": ""}}\n{line}\n')
+    outcome, _ = render("overview", tmp_path)
+    assert outcome.returncode == 1 and "presence.jsonl:2 is no result" in outcome.stderr

@@ -29,6 +29,22 @@ private let millisecond: UInt64 = 1_000_000
         #expect(!pair.isSustained)
     }
 
+    @Test("A rate that is not sustained has an endless latency, and so have the higher ones")
+    mutating func unsustained() {
+        deliver(1..<101) { $0 * 20 * millisecond }
+        let meter = ServerMeter(servers: [], directory: "/")
+        let usage = ServerUsage(from: meter, to: meter, seconds: 2)
+        let report = Report("chat")
+        report.add(
+            [Delivery(tally: pair, lateness: Latencies(), usage: usage)], of: .magpie,
+            rates: [100, 2_000], seconds: 1, archived: [UInt8](repeating: 1, count: 101))
+        #expect(report.values("100/s for 1 s", "p99") == [.infinity])
+        #expect(report.values("2,000/s for 1 s", "p99") == [.infinity])
+        #expect(report.values("100/s for 1 s", "processor time").isEmpty)
+        #expect(report.values("100/s for 1 s", "lost") == [0])
+        #expect(report.values("any rate for 1 s", "most messages delivered") == [50])
+    }
+
     @Test("A refused message is not lost, and neither may be missing from a sustained rate")
     mutating func refusal() {
         deliver(1..<99) { $0 * 10 * millisecond }

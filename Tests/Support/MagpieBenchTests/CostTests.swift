@@ -61,15 +61,6 @@ struct CostTests {
             seconds: seconds)
     }
 
-    /// The result of a lone load whose messages each cost so much, with no idle work.
-    private func result(_ instructions: Int, _ allocations: Int, _ program: String) -> CostResult {
-        let (count, nothing) = (CostLoad.lone.messages, sample(0, 0, seconds: 1))
-        return CostResult(
-            program: program, version: "0.4.0", .lone, .json,
-            sample(count * instructions, count * allocations, seconds: 9),
-            less: IdleCost(settling: nothing, waiting: nothing))
-    }
-
     @Test("A profile gives its total, and each call into the allocator once")
     func reading() throws {
         let counts = try CallgrindCounts(profile: profile)
@@ -92,19 +83,9 @@ struct CostTests {
         let busy = sample(
             1_200 * 90_000 + 1_500_000 + (seconds - 2) * 30_000,
             1_200 * 25 + 700 + (seconds - 2) * 10, seconds: Double(seconds))
-        let result = CostResult(program: "a", version: "1", .batch, .protobuf, busy, less: idle)
-        #expect(result.instructions == 90_000)
-        #expect(result.allocations == 25)
-    }
-
-    @Test("The table has the first program's ratios over each other one")
-    func ratios() {
-        let programs = [[result(90_000, 10, "new")], [result(200_000, 40, "old")]]
-        let lines = CostTable(programs: programs).lines
-        let rows = lines[2...3].map { $0.filter { $0 != " " } }
-        #expect(rows == ["|lone,json|1|90,000|10.0|||", "|lone,json|2|200,000|40.0|0.45|0.25|"])
-        #expect(lines.suffix(2) == ["1: new, 0.4.0", "2: old, 0.4.0"])
-        #expect(!CostTable(programs: [programs[0]]).lines[0].contains("over"))
+        let figures = idle.figures(of: busy, .batch)
+        #expect(figures.map(\.metric) == ["instructions", "allocations"])
+        #expect(figures.map(\.value) == [90_000, 25])
     }
 
     @Test("Each load spreads evenly over all groups", arguments: CostLoad.allCases)

@@ -17,17 +17,10 @@ struct PresenceRunTests {
         #expect(wave.lagsMs == [.infinity, 7])
     }
 
-    @Test("A lag that outlasts the wait is a lower bound, and Magpie's own is never a win")
+    @Test("A lag that outlasts the wait is endless for Magpie, and only the wait for a peer")
     func lowerBound() {
-        let run = PresenceRun(users: 1_000_000, operations: 1, patienceMs: 10_000)
-        func ratio(_ own: Double, _ peer: Double) -> [String] {
-            PresenceReport(results: [
-                PresenceResult(.lagTail, of: "magpie", in: run, [own]),
-                PresenceResult(.lagTail, of: "valkey", in: run, [peer]),
-            ]).comparisons().map(\.ratioText)
-        }
-        #expect(ratio(100, .infinity) == ["> 100.00"])
-        #expect(ratio(100, 50) == ["0.50 loss"])
-        #expect(ratio(.infinity, .infinity) == ["-"])
+        let wave = ExpiryWave(among: 20, startMs: 5_000, patienceMs: 10_000)
+        #expect(wave.figures(isPeer: false).map(\.value) == [.infinity, .infinity, 0, nil])
+        #expect(wave.figures(isPeer: true).map(\.value) == [10_000, 10_000, 0, nil])
     }
 }

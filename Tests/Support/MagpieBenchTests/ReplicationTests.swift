@@ -177,38 +177,7 @@ private final class ScriptedLink: Link {
     }
 }
 
-@Suite struct ReplicationReportTests {
-    private func report() throws -> ReplicationReport {
-        func load(_ engine: ReplicationEngine, _ count: Int, cpu: Double) -> LoadMeasurement {
-            LoadMeasurement(
-                engine: engine, inFlight: 16, seconds: 1, acknowledged: count, p50Us: 1, p99Us: 2,
-                p999Us: 3, cpuSeconds: cpu, clientCPUSeconds: 0, otherCPUSeconds: 0, deviceBytes: 0,
-                deviceFlushes: 0,
-                residentBytes: 0, errors: 0, reason: "")
-        }
-        let kill = KillMeasurement(
-            engine: .etcd, slotGap: 1.5, allGap: 1, sent: 10, unanswered: 0,
-            verdict: Verdict(lost: 0, repeated: nil, method: "counted"))
-        return ReplicationReport(
-            setup: ReplicationSetup(repetitions: 3, seconds: 1, warmUpSeconds: 1),
-            loads: [
-                load(.magpie, 500, cpu: 1), load(.magpie, 900, cpu: 1), load(.magpie, 700, cpu: 1),
-                load(.etcd, 1_400, cpu: 1),
-            ], kills: [kill])
-    }
-
-    @Test("A result is the median of its runs, and a ratio on the wrong side is called a loss")
-    func medians() throws {
-        let report = try report()
-        #expect(report.loads.first?.acknowledgedPerSecond.median == 700)
-        #expect(report.loads.first?.acknowledgedPerSecond.max == 900)
-        let lines = ReplicationTable(report: report).lines
-        #expect(lines.contains { $0.hasPrefix("| 16") && $0.contains("0.50 loss") })
-        #expect(lines.contains { $0.hasPrefix("| 16") && $0.contains("2.00 loss") })
-        #expect(lines.contains { $0.hasPrefix("| etcd") && $0.contains("cannot tell") })
-        #expect(try report.jsonLines().count == 4)
-    }
-
+@Suite struct ReplicationEngineTests {
     @Test("Names of engines that are not there are refused")
     func engines() throws {
         #expect(try ReplicationEngine.parse("nats-default,magpie") == [.natsDefault, .magpie])

@@ -212,7 +212,7 @@ import Testing
         let stages = records.filter { $0.kind == .stage }.compactMap(\.name)
         #expect(stages == run.settings.stages.map(\.name))
         let expectations = run.expectations()
-        let checks = run.check(.magpie, records, expectations)
+        let checks = run.check(records, expectations)
         #expect(checks.map(\.state) == IndexState.allCases)
         for check in checks {
             #expect(check.wrong == 0 && check.wrongRanked == 0, "\(check.examples)")
@@ -222,13 +222,13 @@ import Testing
 
         let place = try #require(records.firstIndex { $0.kind == .check })
         records[place].crc = records[place].crc.map { $0 ^ 1 }
-        #expect(run.check(.magpie, records, expectations)[0].wrong == 1)
+        #expect(run.check(records, expectations)[0].wrong == 1)
         records.remove(at: place)
-        #expect(run.check(.magpie, records, expectations)[0].wrong == 1)
+        #expect(run.check(records, expectations)[0].wrong == 1)
         let ranked = try #require(
             records.firstIndex { $0.kind == .ranked && $0.hits?.isEmpty == false })
         records[ranked].hits?.removeLast()
-        #expect(run.check(.magpie, records, expectations)[0].wrongRanked == 1)
+        #expect(run.check(records, expectations)[0].wrongRanked == 1)
     }
 
     @Test("What came at a fixed rate was all taken, searched meanwhile, and found when it was due")
@@ -248,76 +248,37 @@ import Testing
         let loads = records.filter { $0.kind == .load }
         #expect(loads.count == asked.count * WriteLoad.orders.count)
         #expect(loads.contains { $0.samples?.isEmpty == false })
-        let results = SearchResults([(.magpie, records)], run.set, checks: [])
-        #expect(results.goals.contains { $0.workload == "findable ms max" })
-        #expect(results.groups.contains { $0.state == .writing && $0.filter == .members500 })
+        let report = Report("search")
+        report.add(.magpie, records, run.set, checks: [])
+        #expect(report.values("writing", "findable ms max") == [most])
+        #expect(
+            report.records.contains { $0.workload.hasPrefix("writing, newest-10, members-500") })
     }
 
-    @Test("Several runs become medians and a spread; an engine that was ended is shown as such")
-    func runs() throws {
+    @Test("Each run is a round with net times, and an engine that is missing or ended is named")
+    func rounds() throws {
         let (run, records) = try Self.perform()
-        func slower(_ times: Double) -> [DriverRecord] {
-            records.map { record in
+        let report = Report("search")
+        report.add(.magpie, records, run.set, checks: run.check(records, run.expectations()))
+        for times in [3.0, 8] {
+            let slower = records.map { record in
                 var record = record
-                if record.kind == .time { record.us = record.us.map { $0 * times } }
-                if record.kind == .call { record.us = 0 }
+                if record.kind == .time { record.us = record.us.map { $0 * times + 1 } }
+                if record.kind == .call { record.us = 1 }
                 return record
             }
+            report.add(.tantivy, slower, run.set, checks: [])
         }
-        let peer = [slower(2), slower(8), slower(4)]
-        let merged = peer.merged
-        let places = records.indices.filter { records[$0].kind == .time }
-        #expect(merged.count(where: { $0.kind == .time }) == places.count)
-        let first = try #require(records.first { $0.kind == .time })
-        let own = try #require(
-            merged.first { $0.kind == .time && $0.id == first.id && $0.order == first.order })
-        #expect(abs((own.us ?? 0) - (first.us ?? 0) * 4) < 0.01)
-        // Each run's hits are compared.
+        report.add(.fts5, [DriverRecord(kind: .skipped, reason: "no fts5")], run.set, checks: [])
+        report.add(.xapian, [DriverRecord(kind: .stopped, reason: "ended")], run.set, checks: [])
+
+        let workload = "one, newest-10, none, top"
+        let own = try #require(report.values(workload, "p50").first)
         #expect(
-            merged.count(where: { $0.kind == .check })
-                == 3 * records.count(where: { $0.kind == .check }))
-        let checks = run.check(.tantivy, merged, run.expectations(), runs: 3)
-        #expect(checks.allSatisfy { $0.wrong == 0 && $0.queries == 3 * run.set.queries.count })
-
-        let stopped = DriverRecord(kind: .stopped, reason: "xapian was ended after its limit")
-        let about = records.filter { $0.kind == .about }
-        var results = SearchResults(
-            [(.magpie, records), (.tantivy, merged), (.xapian, about + [stopped])], run.set,
-            checks: [])
-        results.spreads = SearchSpread.of(
-            peer.map { SearchResults([(.magpie, records), (.tantivy, $0)], run.set, checks: []) })
-        let spread = try #require(
-            results.spreads.first { $0.state == .one && $0.order == .newest10 })
-        #expect(spread.runs == 3 && spread.least < spread.median && spread.median < spread.most)
-        let lines = SearchTable(results: results, setting: []).lines
-        #expect(lines.contains { $0.contains("one, newest-10, none") && $0.contains("stopped") })
-        #expect(lines.contains { $0.contains("over 3 runs") })
-        #expect(results.skipped == ["xapian was ended after its limit"])
-    }
-
-    @Test("Tables and page compare net times, and say what was missing")
-    func tables() throws {
-        let (run, records) = try Self.perform()
-        let peer = records.map { record in
-            var record = record
-            if record.kind == .time { record.us = record.us.map { $0 * 3 + 1 } }
-            if record.kind == .call { record.us = 1 }
-            return record
-        }
-        let skipped = DriverRecord(kind: .skipped, reason: "xapian is not measured")
-        let results = SearchResults(
-            [(.magpie, records), (.tantivy, peer), (.xapian, [skipped])], run.set, checks: [])
-        #expect(results.engines == [.magpie, .tantivy] && results.skipped.count == 1)
-        let cell = try #require(results.cells.first { $0.class == .top })
-        let ratio = try #require(results.ratio(cell, to: .tantivy, \.netP50Us))
-        #expect(abs(ratio - 3) < 0.1)
-        #expect(results.goals.contains { $0.workload == "bytes/message" })
-        let table = SearchTable(results: results, setting: ["<setting>"])
-        #expect(table.lines.contains { $0.contains("us p50 / p99: one, newest-10, none") })
-        let page = ResultPage(search: table, command: ["magpie-bench"]).text
-        #expect(page.contains("<svg") && page.contains("&lt;setting&gt;"))
-        #expect(page.contains("<h2>Findable after</h2>"))
-        #expect(page.contains("all classes together: natural</h2>"))
+            report.values(workload, "p50", of: "tantivy").map { ($0 / own).rounded() } == [3, 8])
+        #expect(report.values("one", "wrong hits") == [0])
+        #expect(report.values("one", "bytes/message").count == 1)
+        #expect(report.notes.suffix(2).map(\.note) == ["Skipped: no fts5.", "Skipped: ended."])
     }
 }
 

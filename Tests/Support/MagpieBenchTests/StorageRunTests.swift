@@ -15,20 +15,20 @@ import Testing
         let run = StorageRun(
             workloads: Workload.allCases, engines: [engine], scale: .smoke, directory: directory,
             bodies: try MessageBodies(corpus: nil, seed: 1), seed: 1, isQuiet: true)
-        let results = try run.perform()
+        let report = try run.perform()
+        let results = report.records.filter { $0.metric == "result" }
         let offered = Workload.allCases.filter { $0.isOffered(by: engine) }
         #expect(results.map(\.workload) == offered.map(\.rawValue))
         for result in results {
+            func values(_ metrics: String...) -> [Double] {
+                metrics.flatMap { report.values(result.workload, $0, of: result.engine) }
+            }
+            let latencies = values("p50", "p99", "p99.9", "longest")
             #expect(result.value > 0, "\(result.workload)")
-            #expect(result.p99Us >= result.p50Us, "\(result.workload)")
-            #expect(result.peakRssBytes > 0, "\(result.workload)")
-            #expect(result.maxUs >= result.p999Us, "\(result.workload)")
+            #expect(latencies == latencies.sorted(), "\(result.workload)")
+            #expect(values("peak memory")[0] > 0, "\(result.workload)")
             let isDisk = result.workload == Workload.bareFdatasync.rawValue
             #expect(result.engine == (isDisk ? "disk" : engine.rawValue))
-            let line = try JSONLine.of(result)
-            let fields = try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: Any]
-            #expect(fields?["workload"] as? String == result.workload)
-            #expect(!line.contains("\n"))
         }
         #expect(!FileManager.default.fileExists(atPath: directory))
     }
@@ -40,7 +40,7 @@ import Testing
             workloads: [.readrandom, .chatPage], engines: [.magpie], scale: .smoke,
             directory: directory, bodies: try MessageBodies(corpus: nil, seed: 2), seed: 2,
             isQuiet: true)
-        #expect(try run.perform().map(\.workload) == ["readrandom", "chat-page"])
+        #expect(try run.perform().records.map(\.workload).distinct == ["readrandom", "chat-page"])
     }
 
     @Test("Lists of workloads keep the order of the table and refuse what is not there")
@@ -55,90 +55,17 @@ import Testing
         #expect(throws: UsageError.self) { try EngineKind.parse("sqlite") }
     }
 
-    @Test("A ratio below one is called a loss")
-    func lossesAreShown() throws {
-        let lines = ResultTable(
-            results: [
-                Self.result(.readseq, .magpie, operations: 50),
-                Self.result(.readseq, .leveldb, operations: 100),
-            ], engines: [.magpie, .leveldb]
-        ).lines
-        #expect(lines.contains { $0.hasPrefix("| readseq") && $0.contains("0.50 loss") })
-    }
-
-    @Test("Less is better where the unit is time")
-    func timesAreTurnedRound() {
-        // Milliseconds: 10 of Magpie's against 30.
-        let results = [
-            Self.result(.restart, .magpie, operations: 1, seconds: 0.01),
-            Self.result(.restart, .rocksdb, operations: 1, seconds: 0.03),
-        ]
-        let verdicts = GoalResults(results: results)
-        #expect(verdicts.advantage(.restart) == 3)
-        #expect(
-            verdicts.of(.restart) == [
-                GoalResult(
-                    workload: "restart", goal: ">= 1.0x the best peer", reached: "3.0x",
-                    isReached: true)
-            ])
-    }
-
-    @Test("A goal says what was reached, and the best of the peers counts")
-    func goals() {
-        let results = [
-            Self.result(.chatPage, .magpie, operations: 140),
-            Self.result(.chatPage, .rocksdb, operations: 10),
-            Self.result(.chatPage, .leveldb, operations: 100),
-        ]
-        let verdict = GoalResults(results: results).of(.chatPage).first
-        #expect(verdict?.goal == ">= 3.0x the best peer")
-        #expect(verdict?.reached == "1.4x" && verdict?.isReached == false)
-        let alone = GoalResults(results: [results[0]]).of(.chatPage).first
-        #expect(alone?.goal == verdict?.goal && alone?.reached == nil && alone?.isReached == nil)
-        #expect(GoalResults(results: [results[1]]).of(.chatPage).isEmpty)
-    }
-
-    @Test("Several runs show their spread beside the median")
-    func spread() {
-        let runs = [300, 100, 200].map {
-            Measurement(.chatPage, "magpie", operations: $0, Meter.Reading(seconds: 1))
-        }
-        let result = BenchResult(
-            runs, scale: .smoke, version: "1", settings: "none", data: "none")
-        let lines = ResultTable(results: [result], engines: [.magpie]).lines
-        #expect(lines.contains { $0.contains("200.0") })
-        #expect(lines.contains { $0.contains("100.0 .. 300.0") })
-    }
-
-    @Test("The page holds every row, each plot, and no bare markup of a name")
-    func page() {
-        let results = [
-            Self.result(.chatPage, .magpie, operations: 140),
-            Self.result(.chatPage, .leveldb, operations: 100),
-            Self.result(.restart, .magpie, operations: 1),
-        ]
-        let page = ResultPage(
-            table: ResultTable(results: results, engines: [.magpie, .leveldb]),
-            command: ["magpie-bench", "<x>"]
-        ).text
-        #expect(page.contains("chat-page") && page.contains("restart"))
-        #expect(page.contains("1.40") && page.contains("3.0 missed"))
-        #expect(page.components(separatedBy: "<svg").count == 5)
-        #expect(page.contains("&lt;x&gt;") && !page.contains("<x>"))
-        #expect(!page.contains("http"))
-    }
-
-    /// A run whose latencies are 1 to 1,000 microseconds.
-    private static func result(
-        _ workload: Workload, _ engine: EngineKind, operations: Int, seconds: Double = 1
-    ) -> BenchResult {
-        var latencies = Latencies()
-        for microseconds in 1...1_000 as ClosedRange<UInt64> {
-            latencies.record(microseconds * 1_000)
-        }
-        let reading = Meter.Reading(seconds: seconds, cpuSeconds: 1)
-        let run = Measurement(workload, engine.rawValue, operations: operations, reading, latencies)
-        return BenchResult([run], scale: .smoke, version: "1", settings: "none", data: "none")
+    @Test("Every detail of a measurement becomes a record, and a load that fell behind is noted")
+    func details() {
+        let reading = Meter.Reading(seconds: 2, cpuSeconds: 1)
+        var measurement = Measurement(.chatPage, "leveldb", operations: 100, reading)
+        measurement.details = ["ms of something new": 7, "share of writes taken": 0.5]
+        let report = Report("storage")
+        report.add(measurement)
+        #expect(report.values("chat-page", "result", of: "leveldb") == [50])
+        #expect(report.values("chat-page", "processor time", of: "leveldb") == [10_000])
+        #expect(report.values("chat-page", "ms of something new", of: "leveldb") == [7])
+        #expect(report.notes.contains { $0.note.hasPrefix("chat-page, leveldb: not sustained") })
     }
 }
 

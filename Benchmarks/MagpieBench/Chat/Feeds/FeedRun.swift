@@ -1,20 +1,10 @@
 import NIOCore
 
-/// The medians of one request.
-struct FeedResult: Encodable, Sendable {
-    let workload = "feeds"
-    let conversations: Int
-    let request: String
-    let medianMs: Double
-    let bytes: Double
-    /// Conversations in the answer.
-    let listed: Double
-    /// Others wrote so many messages a second meanwhile.
-    var othersRate = 0.0
-}
-
 /// Measures the requests of users who come back, on one node with one data shard.
 final class FeedRun {
+    /// The figures of one request, for each size.
+    typealias Row = [[Figure]]
+
     /// Conversations that get a message while the user is away.
     static let changes = 5
     /// Others write to so many groups.
@@ -37,8 +27,8 @@ final class FeedRun {
         nodes = try start()
     }
 
-    /// Gives a row for each request, with a result for each size, and stops the node.
-    func perform(sizes: [Int]) throws -> [[FeedResult]] {
+    /// Gives a row for each request, and stops the node.
+    func perform(sizes: [Int]) throws -> [Row] {
         defer { nodes.stop() }
         let progress = Progress(weights: sizes.map { Double($0 + 1_000) } + [5_000, 5_000])
         defer { progress.end() }
@@ -61,16 +51,14 @@ final class FeedRun {
 
     private typealias Request = (FeedReader, FeedLink.Cursor) throws -> FeedLink.Exchange
 
-    private func whileOthersWrite(_ load: Writers.Load) throws -> [[FeedResult]] {
-        func row(_ name: String, _ request: Request) throws -> [FeedResult] {
-            var results: [FeedResult] = []
+    private func whileOthersWrite(_ load: Writers.Load) throws -> [Row] {
+        func row(_ name: String, _ request: Request) throws -> Row {
+            var results: Row = []
             let (window, seconds) = try load.window {
                 results = try medians(name, of: repetitions, request)
             }
-            for index in results.indices {
-                results[index].othersRate = Double(window.acknowledged) / seconds
-            }
-            return results
+            let rate = Double(window.acknowledged) / seconds
+            return results.map { $0 + [Figure("\(name): others' messages a second", "", rate)] }
         }
         var rows = try [
             row("Ping") { try $0.visit($1).ping },
@@ -97,7 +85,7 @@ final class FeedRun {
         return rows
     }
 
-    private func afterStart(_ name: String, _ request: Request) throws -> [FeedResult] {
+    private func afterStart(_ name: String, _ request: Request) throws -> Row {
         try medians(name + ", after a start", of: min(repetitions, Self.startsMax)) {
             nodes.stop()
             nodes = try start()
@@ -108,7 +96,7 @@ final class FeedRun {
     }
 
     /// The users take turns, so that a slow moment of the machine hits all alike.
-    private func medians(_ name: String, of count: Int, _ request: Request) throws -> [FeedResult] {
+    private func medians(_ name: String, of count: Int, _ request: Request) throws -> Row {
         let rounds = try (0..<count).map { _ in
             try users.map { user in
                 // The server finishes with the last socket meanwhile.
@@ -118,11 +106,11 @@ final class FeedRun {
         }
         return users.indices.map { index in
             let all = rounds.map { $0[index] }
-            return FeedResult(
-                conversations: users[index].reader.groups.count, request: name,
-                medianMs: all.map { Double($0.nanoseconds) / 1e6 }.median,
-                bytes: all.map { Double($0.bytes) }.median,
-                listed: all.map { Double($0.conversations) }.median)
+            return [
+                Figure(name, "ms", all.map { Double($0.nanoseconds) / 1e6 }.median),
+                Figure("\(name): answer", "B", all.map { Double($0.bytes) }.median),
+                Figure("\(name): listed", "", all.map { Double($0.conversations) }.median),
+            ]
         }
     }
 }

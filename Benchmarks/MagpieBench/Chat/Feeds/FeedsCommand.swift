@@ -36,32 +36,18 @@ struct FeedsCommand: ParsableCommand {
     }
 
     func run() throws {
-        try servers.printLines { root in
+        try servers.measure("feeds") { root, report in
             let loop = MultiThreadedEventLoopGroup.singleton.any()
             let run = try FeedRun(port: servers.port, loop: loop, repetitions: repetitions) {
                 try MagpieNodes(
                     try servers.program(), count: 1, shards: 1, directory: root,
                     port: servers.port, loop: loop)
             }
-            let rows = try run.perform(sizes: try sizes().distinct)
-            return servers.json ? try rows.joined().map(JSONLine.of) : Self.table(rows)
-        }
-    }
-
-    /// A column for each size, and the time of the last size over that of the first.
-    private static func table(_ rows: [[FeedResult]]) -> [String] {
-        let sizes = rows[0].map { "\(ResultTable.number(Double($0.conversations))) conversations" }
-        let head = ["ms / bytes / conversations listed"] + sizes + ["Ratio", "Others' messages/s"]
-        let lines = rows.map { row -> [String] in
-            let cells = row.map { result in
-                [
-                    ResultTable.figure(result.medianMs, digits: 2),
-                    ResultTable.number(result.bytes), ResultTable.number(result.listed),
-                ].joined(separator: " / ")
+            let sizes = try sizes().distinct
+            let rows = try run.perform(sizes: sizes)
+            for (place, size) in sizes.enumerated() {
+                report.add("\(size.grouped) conversations", "magpie", rows.flatMap { $0[place] })
             }
-            let ratio = ResultTable.figure(row[row.count - 1].medianMs / row[0].medianMs, digits: 1)
-            return [row[0].request] + cells + [ratio, ResultTable.number(row[0].othersRate)]
         }
-        return ResultTable.aligned([head] + lines)
     }
 }

@@ -28,7 +28,7 @@ struct ChatSetting: Sendable {
 
 /// Who is connected, and who writes to whom.
 struct Scene: Sendable {
-    enum Kind: String, Encodable, Sendable {
+    enum Kind: String, Sendable {
         /// Each person has a conversation with each other one.
         case direct
         /// All are in one group.
@@ -53,7 +53,7 @@ struct Scene: Sendable {
 }
 
 /// The engines of the comparison.
-enum ChatEngineKind: String, CaseIterable, Encodable, Sendable {
+enum ChatEngineKind: String, CaseIterable, Sendable {
     case magpie
     case cluster = "magpie-cluster"
     case ejabberd

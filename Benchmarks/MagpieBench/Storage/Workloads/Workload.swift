@@ -189,9 +189,6 @@ enum Measure: Equatable, Sendable {
     case megabytes
     /// The one of ``Measurement/details`` with this name: less is better.
     case detail(String)
-
-    /// True when less is better.
-    var isLowerBetter: Bool { self != .rate && self != .megabytes }
 }
 
 /// Workloads that an engine performs in one turn. All but those of `library` share a store.

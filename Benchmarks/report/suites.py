@@ -1,0 +1,218 @@
+"""Which rows of each suite count as its comparisons, and which tables its page has."""
+
+import math
+from collections import defaultdict
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
+from statistics import geometric_mean
+
+from . import goals
+from .figures import (
+    VERDICTS,
+    Group,
+    Row,
+    Table,
+    by_engine,
+    by_metric,
+    by_size,
+    centre,
+    find,
+    middle,
+    number,
+    select,
+    spread,
+)
+from .goals import CLASSES, RATES, TABLES, TIME, WRITTEN
+
+MINUTE = "10,000/s for 60 s"
+ORDERS = {
+    "newest-10": "newest 10",
+    "newest-50": "newest 50",
+    "page-10": "tenth page",
+    "bm25-10": "best 10",
+}
+
+
+@dataclass
+class Figures:
+    """All that is shown of a suite. The keys are the names in the text of its page."""
+
+    groups: dict[str, Group] = field(default_factory=dict)
+    tables: dict[str, Table | str] = field(default_factory=dict)
+    # The main figures as a sentence, which opens the page.
+    headline: str = ""
+    # The workloads whose figures a terminal lists in full.
+    listed: str = "*"
+    # Counts do not vary as times do, so a terminal shows all their digits.
+    is_exact: bool = False
+    verdicts: list[goals.Verdict] = field(default_factory=list)
+
+
+def storage(rows: list[Row]) -> Figures:
+    time = select(rows, "*|!bare-fdatasync", TIME, "{workload}")
+    disk = select(rows, "*|!bare-fdatasync", f"{WRITTEN}|kB written*")
+    # The appends share a store, whose tables count once.
+    disk += select(rows, "*|!chat-append-[18]", TABLES)
+    # Where the result is one of those metrics, its unit names it.
+    results = select(rows, "*|!bare-fdatasync", "result")
+    speed = [row for row in results if not select(disk, row.workload, row.unit)]
+    shown = {(row.workload, row.metric) for row in results + time + disk}
+    others = [row for row in rows if (row.workload, row.metric) not in shown]
+    appends = find(rows, "chat-append-64", "result")
+    return Figures(
+        {
+            "speed": Group("Messages: speed", speed),
+            "time": Group("Messages: processor time", time),
+            "disk": Group("Messages: bytes on disk", disk),
+        },
+        {"engines": by_engine(results, centre), "others": by_engine(others, centre)},
+        f"With 64 writers, the message store commits {centre(appends.of())} synced messages a "
+        f"second. The best of RocksDB and LevelDB commits {centre(appends.of(appends.peer))}.",
+    )
+
+
+def search(rows: list[Row]) -> Figures:
+    classes = select(rows, CLASSES, "p50")
+    # With another seed, a round draws other queries, and may find none of some class.
+    rounds = max((len(row.of()) for row in classes), default=0)
+    classes = [query_row(row, row.workload) for row in classes if len(row.of()) == rounds]
+    alike = defaultdict(list)
+    for row in classes:
+        alike[row.workload.rpartition(", ")[0]].append(row)
+    means = [query_row(mean_time(own), workload) for workload, own in alike.items()]
+    filters = ("none", "members-500", "from:")
+    changing = "|".join(f"*, {order}-10, {one}" for order in ("newest", "bm25") for one in filters)
+    index = [
+        replace(find(rows, state, metric), title=title, unit=unit)
+        for state, metric, title, unit in (
+            ("one", "bulk messages/s", "indexing in bulk", "messages/s"),
+            ("one", "bulk CPU-s per million", "indexing in bulk, processor time", "µs per message"),
+            ("one", "bytes/message", "size of one segment", "B per message"),
+            ("natural", "bytes/message", "size in the state natural", "B per message"),
+            ("one", "cold open ms", "opening a cold index", "ms"),
+        )
+    ]
+    losses = sorted((row for row in classes if row.verdict == "loss"), key=lambda r: r.ratio or 0)
+    return Figures(
+        {
+            "index": Group("Search: the index", index),
+            "queries": Group("Search: queries in one segment", select(means, "one, *")),
+            "changing": Group(
+                "Search: queries in a changing index", select(means, f"{changing}|!one, *")
+            ),
+        },
+        {
+            "lost classes": f"Of {len(classes)} single classes, Magpie loses {len(losses)}.",
+            "worst classes": Group("", losses[:8]).table(),
+        },
+        listed="one|natural|writing|*, none, *",
+    )
+
+
+def query_row(row: Row, workload: str) -> Row:
+    state, order, narrowing, *kind = workload.split(", ")
+    words = [ORDERS[order], "no filter" if narrowing == "none" else narrowing, *kind]
+    title = ", ".join(words if state == "one" else [state, *words])
+    return replace(row, workload=workload, title=title)
+
+
+def mean_time(classes: list[Row]) -> Row:
+    """The geometric mean, since ratios multiply, of the classes that all engines have answered."""
+    engines = max((row.engines for row in classes), key=len).keys()
+    shared = [row for row in classes if row.engines.keys() == engines]
+    times = {name: zip(*(row.of(name) for row in shared)) for name in engines}
+    means = {name: list(map(geometric_mean, rounds)) for name, rounds in times.items()}
+    return replace(classes[0], engines=means)
+
+
+def presence(rows: list[Row]) -> Figures:
+    own = select(rows, "*", "*|!told *|!longest slice", "{metric}, {workload}")
+    return Figures({"measures": Group("Presence", own)})
+
+
+def blobs(rows: list[Row]) -> Figures:
+    rates, times = (select(rows, "*", metric, "{workload}") for metric in ("rate", TIME))
+    return Figures(
+        {"rates": Group("Files: rate", rates), "time": Group("Files: processor time", times)}
+    )
+
+
+def replication(rows: list[Row]) -> Figures:
+    own = [
+        row
+        for metric in ("rate", TIME, "p99", "longest wait")
+        for row in select(rows, "*|!* shard*", metric, "{metric}, {workload}")
+    ]
+    most = find(rows, "256 in flight", "rate")
+    magpie, etcd, nats = (centre(most.of(name)) for name in ("magpie", "etcd", "nats"))
+    return Figures(
+        {
+            peer: Group(f"Replication beside {name}", [row.beside(peer) for row in own])
+            for peer, name in (("etcd", "etcd"), ("nats", "NATS"))
+        },
+        {"shards": by_metric(select(rows, "* shard*", f"rate|{TIME}"))},
+        f"Three nodes on one machine acknowledge {magpie} synced messages a second, with 256 in "
+        f"flight. etcd acknowledges {etcd}, and NATS JetStream {nats}.",
+    )
+
+
+def chat(rows: list[Row]) -> Figures:
+    most = select(rows, "*", "most messages delivered", "{metric}")
+    own = most + select(rows, RATES, f"p50|p99|{TIME}*", "{metric} at {workload}")
+    own += select(rows, "group", f"median wait *|{TIME}") + select(rows, "idle", "memory *")
+    # Where no peer keeps up there is nothing to compare, and the first row has said so.
+    shared = [row for row in own if row.ratio is not None and "not sustained" not in row.metric]
+    p99, time, delivered = (find(rows, MINUTE, one).of() for one in ("p99", TIME, "delivered"))
+    if middle(p99) == math.inf:
+        headline = f"Offered 10,000 messages a second, one node delivers {spread(delivered)}."
+    else:
+        headline = (
+            "One node syncs and delivers 10,000 messages a second for a minute, 99 % of them "
+            f"within {centre(p99)} ms, on {number((middle(time) or 0) / 100)} cores."
+        )
+    ejabberd, prosody = (centre(most[0].of(p) if most else []) for p in ("ejabberd", "prosody"))
+    minute = select(rows, MINUTE, f"delivered|p50|p99|{TIME}*|memory")
+    return Figures(
+        {"peers": Group("Chat", shared)},
+        {"engines": by_engine(select(own, "*|!* 60 s"), spread), "minute": by_metric(minute)},
+        f"{headline} On SQLite, ejabberd delivers at most {ejabberd} and Prosody {prosody}.",
+    )
+
+
+def sized(key: str, metrics: str) -> Callable[[list[Row]], Figures]:
+    return lambda rows: Figures(tables={key: by_size(select(rows, "*", metrics))})
+
+
+# These suites have no peer. Their workloads are sizes, which are compared with the first.
+SIZED = {
+    "feeds": sized("lists", "*|!*: *"),
+    "growth": sized("messages", f"rate|{TIME}|p99|written"),
+    "scale": sized("costs", f"{TIME}|busiest thread|stored|written"),
+}
+SUITES: dict[str, Callable[[list[Row]], Figures]] = {
+    **{suite.__name__: suite for suite in (storage, search, presence, blobs, replication, chat)},
+    **SIZED,
+    "cost": lambda rows: Figures({}, {"counts": by_metric(rows)}, is_exact=True),
+}
+
+
+def figures(suite: str, rows: list[Row]) -> Figures:
+    return replace(SUITES[suite](rows), verdicts=goals.judge(suite, rows))
+
+
+def groups(all_figures: list[Figures]) -> list[Group]:
+    return [group for own in all_figures for group in own.groups.values()]
+
+
+def tally(all_figures: list[Figures]) -> str:
+    met, measured = goals.score([verdict for own in all_figures for verdict in own.verdicts])
+    words = f"meets {met} of the {measured} goals that are measured."
+    wins, level, losses = counts = [
+        sum(group.count(verdict) for group in groups(all_figures)) for verdict in VERDICTS
+    ]
+    if not sum(counts):
+        return f"Magpie {words}" if measured else ""
+    return (
+        f"Of {sum(counts)} comparisons with its peers, Magpie wins {wins}, is level in {level} and "
+        f"loses {losses}. It {words}"
+    )
