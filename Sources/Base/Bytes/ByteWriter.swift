@@ -4,12 +4,21 @@
 /// (big endian) are in ``OrderedKey``.
 @usableFromInline
 package struct ByteWriter: Sendable {
+    /// glibc keeps freed buffers of up to 32 MiB for the thread that made them, so each thread that
+    /// a large batch passes would hold several copies of it for good. Larger buffers it always maps
+    /// and unmaps. So from this size on a writer asks for that many addresses, of which only the
+    /// written pages take memory.
+    private static let largeBytes: Int = 2 << 20
+    private static let mappedBytes: Int = 32 << 20
+
     @usableFromInline var storage: [UInt8]
 
     /// An empty writer with room for `capacity` bytes.
     package init(capacity: Int = 64) {
         storage = []
-        if capacity > 0 { storage.reserveCapacity(capacity) }
+        guard capacity > 0 else { return }
+        storage.reserveCapacity(
+            capacity < Self.largeBytes ? capacity : max(capacity, Self.mappedBytes))
     }
 
     /// Everything written so far.
