@@ -59,8 +59,19 @@ extension Store {
         public func flush() async throws { try await Blocking.run { try store.flush() } }
 
         /// See ``Store/compact(from:to:)``.
-        public func compact(from lower: [UInt8] = [], to upper: [UInt8]? = nil) async throws {
-            try await Blocking.run { try store.compact(from: lower, to: upper) }
+        public nonisolated(nonsending) func compact(
+            from lower: some Sequence<UInt8> = [UInt8](), to upper: some Sequence<UInt8>
+        ) async throws {
+            try await compact(from: lower, to: Optional([UInt8](upper)))
+        }
+
+        /// The same, but with nil as `upper` the range is open at the top.
+        public nonisolated(nonsending) func compact(
+            from lower: some Sequence<UInt8> = [UInt8](), to upper: [UInt8]? = nil
+        ) async throws {
+            try await Blocking.run { [lower = Array(lower)] in
+                try store.compact(from: lower, to: upper)
+            }
         }
 
         /// See ``Store/verify()``.

@@ -28,8 +28,7 @@ extension Store {
             tables = found.keyspaces.flatMap(\.levels).reduce(0) { $0 + $1.tables }
             damagedTables = found.quarantined.count
             tableBytes = Int(clamping: found.tableBytes)
-            let levels = tree.garbage.keyspaces.flatMap(\.levels)
-            deadBytes = Int(clamping: levels.reduce(0) { $0 + $1.coveredBytes + $1.deletedBytes })
+            deadBytes = Int(clamping: tree.garbage.deadBytes)
             obsoleteBytes = Int(clamping: found.obsolete.bytes)
             logBytes = Int(clamping: committer?.logBytes ?? 0)
             memtableBytes = found.memtableBytes + found.frozenBytes

@@ -186,8 +186,17 @@ public final class Store: Sendable {
     /// Removes deleted and overwritten rows from the tables of a range, by default from all. It
     /// returns when their space is free, except for files that a snapshot or cursor still holds.
     /// Reads and writes may go on.
-    public func compact(from lower: [UInt8] = [], to upper: [UInt8]? = nil) throws(StoreError) {
-        let range = KeyBounds(lower: lower, upper: upper)
+    public func compact(
+        from lower: some Sequence<UInt8> = [UInt8](), to upper: some Sequence<UInt8>
+    ) throws(StoreError) {
+        try compact(from: lower, to: Optional([UInt8](upper)))
+    }
+
+    /// The same, but with nil as `upper` the range is open at the top.
+    public func compact(from lower: some Sequence<UInt8> = [UInt8](), to upper: [UInt8]? = nil)
+        throws(StoreError)
+    {
+        let range = KeyBounds(lower: Array(lower), upper: upper)
         try range.checkLimits()
         try requireCommitter().compact(range)
     }

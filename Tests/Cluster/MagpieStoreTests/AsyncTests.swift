@@ -29,7 +29,7 @@ import Testing
         try await store.async.deleteRange(from: [4], to: nil)
         try await store.async.flush()
         #expect(try store.statistics().tables > 0)
-        try await store.async.compact()
+        try await store.async.compact(to: "z".utf8)
         try await store.async.verify()
         try await store.async.checkpoint(to: "/copy")
         await store.async.close()
@@ -38,26 +38,20 @@ import Testing
         #expect(try Store.tiny(disk, "/copy").all() == [[2]: [2], [3]: [3]])
     }
 
-    /// There are more tasks than the pool has threads, so none would be left if they blocked.
+    /// An immediate task runs on this thread until it is suspended.
     @Test("Tasks share syncs, and block no thread while the disk stands still")
     func sharedSyncs() async throws {
         let store = try Store.tiny(disk)
-        let (gate, started) = (SyncGate(disk), Latch(200))
+        let gate = SyncGate(disk)
         let before = try store.statistics().syncs
-        try await withThrowingTaskGroup { group in
-            for key in UInt8(0)..<200 {
-                group.addTask {
-                    started.countDown()
-                    try await store.async.put([key], value: [])
-                }
-            }
-            try await opening(of: started)
-            #expect(try store.all().isEmpty)
-            gate.open()
-            try await group.waitForAll()
+        let tasks = (UInt8(0)..<200).map { key in
+            Task.immediate { try await store.async.put([key], value: []) }
         }
+        #expect(try store.all().isEmpty)
+        gate.open()
+        for task in tasks { try await task.value }
         #expect(try store.all().count == 200)
-        #expect(try store.statistics().syncs - before < 100)
+        #expect(try store.statistics().syncs - before < 10)
     }
 
     @Test("A cancelled write changes nothing if it throws, and is whole if it returns")
@@ -65,23 +59,19 @@ import Testing
         let store = try Store(directory: "/store", setup: StoreSetup(memoryBudget: 0), files: disk)
         let gate = SyncGate(disk)
         let large = [UInt8](repeating: 1, count: 4_500_000)
-        let admitted = Task { try await store.async.put([1], value: [1]) }
-        try await gate.waitForSync()
+        let admitted = Task.immediate { try await store.async.put([1], value: [1]) }
         // These fill the queue, so that later writes have to wait for admission.
         for key in UInt8(2)...3 {
             var batch = Store.Batch()
             batch.put([key], value: large)
             try store.committer.submit(batch.encoded())
         }
-        let started = Latch(40)
         let refused = (UInt8(10)..<50).map { key in
-            Task {
-                started.countDown()
+            Task.immediate {
                 if key % 2 == 0 { return try await store.async.put([key], value: []) }
                 try await store.async.transaction { $0.put([key], value: []) }
             }
         }
-        try await opening(of: started)
         admitted.cancel()
         for task in refused.reversed() {
             task.cancel()

@@ -70,17 +70,15 @@ func number(_ bytes: [UInt8]?) -> Int { Int(String(decoding: bytes ?? [], as: UT
 
 /// Holds up the syncs of a store's log until it is opened.
 final class SyncGate: Sendable {
-    private let (reached, opened) = (Latch(), Latch())
+    private let opened = Latch()
 
     init(_ disk: SimulatedFileSystem) {
-        disk.onOperation { [reached, opened] event in
+        disk.onOperation { [opened] event in
             guard event.operation == .sync, event.path.hasSuffix(".log") else { return }
-            reached.countDown()
             opened.wait()
         }
     }
 
-    func waitForSync() async throws { try await Blocking.run { [reached] in reached.wait() } }
     func open() { opened.countDown() }
 }
 

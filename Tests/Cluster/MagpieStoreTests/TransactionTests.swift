@@ -135,6 +135,7 @@ import Testing
                 }
             }
             try await opening(of: ran)
+            // Once the later closure runs, the lane has finished with the reader.
             let (read, later) = (Latch(), Latch())
             group.addTask {
                 let count = try await store.async.transaction { rows in

@@ -42,7 +42,7 @@ import Testing
         #expect(full.batches == 1 && full.deadBytes == 0)
         var snapshot: Store.Snapshot? = try store.snapshot()
         try store.deleteRange(from: [100], to: nil)
-        try store.compact(from: [100])
+        try store.compact(from: Data([100]), to: Data([255]))
         #expect(try store.statistics().obsoleteBytes > 50_000)
         #expect(try snapshot?.all().count == 200)
         snapshot = nil

@@ -169,11 +169,7 @@ package final class Committer: Sendable {
     func compact(_ range: KeyBounds) throws(StoreError) {
         try flush()
         tree.requestCompaction(.store, lower: range.lower, upper: range.upper)
-        // Waiting for a quiet tree would last for as long as other threads write.
-        while tree.hasRequests {
-            try checkTree()
-            Blocking.pause(.milliseconds(5))
-        }
+        try tree.waitForRequests(checking: checkTree)
         try ask { answer in tree.afterRemovals { answer(()) } }
         if tree.isCorrupt(range.lower, range.upper), let table = tree.statistics.quarantined.first {
             throw StoreError(table.corruption)

@@ -2,6 +2,20 @@ import Platform
 import Synchronization
 
 extension Tree {
+    /// Blocks until the requested compactions are done, which do not rest meanwhile, or until
+    /// `check` throws. Unlike ``waitForQuiet()``, it also returns while writes go on.
+    package func waitForRequests<Failure>(checking check: () throws(Failure) -> Void)
+        throws(Failure)
+    {
+        let latch = Latch()
+        state.withLock { $0.waiters.append(latch) }
+        defer { state.withLock { $0.waiters.removeAll { $0 === latch } } }
+        while hasRequests {
+            try check()
+            Blocking.pause(.milliseconds(5))
+        }
+    }
+
     /// Calls `done` on a lane of the tree once the tables replaced so far are unlinked, except
     /// those that a snapshot holds. It is never called if the tree closes first.
     package func afterRemovals(_ done: @escaping @Sendable () -> Void) {
