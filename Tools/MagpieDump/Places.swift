@@ -57,6 +57,9 @@ struct Places {
 
     func has(_ path: String) -> Bool { (try? fileSystem.exists(path)) == true }
 
+    /// Whether a data directory belongs to the library, and not to a node.
+    func isLibrary(_ data: String) -> Bool { has(data + "/STORE") }
+
     /// Keeps a lack of rights from being taken for damage.
     func expectAccess(_ path: String) throws {
         for path in [path, path + "/SUPERBLOCK", path + "/STORE"] {

@@ -12,6 +12,19 @@ enum StoreText {
         return JSONText.quoted(text)
     }
 
+    /// The first `depth` parts of a key, each of which is ASCII text that ends with `/` or `:`. Of
+    /// a key without such a part, it is the first `depth` bytes.
+    static func prefix(of key: UnsafeRawBufferPointer, depth: Int) -> UnsafeRawBufferPointer {
+        var (parts, end) = (0, min(depth, key.count))
+        for (place, byte) in key.enumerated() {
+            guard parts < depth, (0x20..<0x7F).contains(byte) else { break }
+            if byte == UInt8(ascii: "/") || byte == UInt8(ascii: ":") {
+                (parts, end) = (parts + 1, place + 1)
+            }
+        }
+        return UnsafeRawBufferPointer(rebasing: key[..<end])
+    }
+
     /// A line for each change of a batch, or nil if the command is not the library's.
     static func describe(command: UnsafeRawBufferPointer) -> [String]? {
         var rows = WriteBatch()

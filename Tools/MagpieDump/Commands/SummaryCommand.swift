@@ -9,7 +9,8 @@ struct SummaryCommand: ParsableCommand {
         discussion: Manual.page(
             """
             The word `summary` may be left out. A file is read whole. Of a directory it reads only \
-            what a start reads; `db check` reads the rest.
+            what a start reads, and a sample of rows to estimate the dead bytes; `db check` reads \
+            the rest.
             """,
             examples: "./data", "./data/tree/00000000000000ab.sst --json"))
     @Argument(help: "Data directories or files.", completion: .file()) var paths: [String]

@@ -62,7 +62,7 @@ extension TableCommands {
                 """
                 Bytes of keys and values are counted. Bytes on disk are the files', shared out \
                 among the groups by their raw bytes; overhead is index, filters, properties and \
-                footer. `prefix` groups by keyspace and partition.
+                footer. `db space` also says how much is dead.
                 """,
                 examples: "sst space ./data", "sst space ./data --by conversation --top 10"))
         @Argument(help: "Table files or directories.", completion: .file())
@@ -71,7 +71,9 @@ extension TableCommands {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTables(paths) { try $0.space($1, by: space.by, top: space.top) }
+            try common.inspectTables(paths) {
+                try $0.space($1, by: space.by, depth: space.depth, top: space.top)
+            }
         }
     }
 
@@ -105,11 +107,19 @@ struct SpaceOptions: ParsableArguments {
     @Option(help: "keyspace, level, conversation, user, or prefix.")
     var by: SpaceGrouping = .keyspace
 
+    @Option(
+        help: ArgumentHelp(
+            "The parts of a prefix in a store of the library.",
+            discussion: "A part ends with / or :. Of a key without either, it is a byte."))
+    var depth: Int = 1
+
     @Option(help: "Lines at most; the others are added up.")
     var top = 20
 
     func validate() throws {
         if top < 0 { throw ValidationError("--top is not negative") }
+        if depth < 1 { throw ValidationError("--depth is at least 1") }
+        if depth > 1, by != .prefix { throw ValidationError("--depth needs --by prefix") }
     }
 }
 

@@ -51,7 +51,8 @@ struct TreeCommands: ParsableCommand {
             commandName: "lsm", abstract: "Prints the tables of each level.",
             discussion: Manual.page(
                 """
-                With --html it writes the page of `magpie-dump report`.
+                Level 0 is listed from new to old, and the others by key. With --html it writes \
+                the page of `magpie-dump report`.
                 """,
                 examples: "db lsm ./data", "db lsm ./data --html shape.html"))
         @Argument(help: "Data directories.", completion: .file())
@@ -98,23 +99,30 @@ struct TreeCommands: ParsableCommand {
 
     struct Space: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Prints which conversations, users, keyspaces or levels take the bytes.",
+            abstract: "Prints what takes the bytes, and how many of them are dead.",
             discussion: Manual.page(
                 """
-                Of the listed tables and the log; rows that newer ones hide count until they \
-                are merged away. Bytes of keys and values are counted, bytes on disk are the \
-                files', shared out by raw bytes. `conversation` counts messages, heads, members, \
-                marks, dedup, media shown and pending work; `user` accounts, feeds and presence.
+                Of the listed tables and the log. Bytes of keys and values are counted, bytes on \
+                disk are the files', shared out by raw bytes. `conversation` counts messages, \
+                heads, members, marks, dedup, media shown and pending work; `user` accounts, \
+                feeds and presence. `prefix` groups a node's keys by keyspace and partition, and \
+                the library's by their start, such as job/.
+
+                Dead bytes are those of deleted, replaced and expired rows, which a merge will \
+                free. By keyspace or level they are estimated from a sample; the other \
+                groupings read all rows and count them.
                 """,
                 examples: "db space ./data --by conversation --top 10 --text",
-                "db space ./data --by level --json"))
+                "db space ./store --by prefix --text", "db space ./data --by level --json"))
         @Argument(help: "Data directories.", completion: .file())
         var paths: [String]
         @OptionGroup var space: SpaceOptions
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTrees(paths) { try $0.space($1, by: space.by, top: space.top) }
+            try common.inspectTrees(paths) {
+                try $0.space($1, by: space.by, depth: space.depth, top: space.top)
+            }
         }
     }
 

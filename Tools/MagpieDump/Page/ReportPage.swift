@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import LSMTree
+import MagpieStore
 import Platform
 import SortedTable
 
@@ -53,7 +54,11 @@ struct ReportPage {
         if tables.count > limits.tables {
             notes.append("Only the \(limits.tables) largest tables are drawn.")
         }
-        let content = try read(tables, past: timeline.removed, in: tree)
+        // A manifest that the path names may be older than the log.
+        let log = data.flatMap {
+            named == nil ? try? Replay(of: $0, places: places, report: .silent) : nil
+        }
+        let content = try read(tables, past: timeline.removed, log: log, in: tree)
         let stores = data.map { StoreSizes(of: $0, places) } ?? StoreSizes(tree: tree, places)
         let header: JSONObject = [
             "title": path, "notes": notes, "stores": stores.list,
@@ -91,7 +96,8 @@ struct ReportPage {
         }
         return notes + [
             inspector.keys.text == nil
-                ? "Titles and names need --text." : "This page holds titles and names."
+                ? "Titles, names and prefixes need --text."
+                : "This page holds titles, names or keys."
         ]
     }
 
@@ -108,40 +114,53 @@ struct ReportPage {
         return tables
     }
 
-    private func read(_ listed: [TreeShape.Listed], past: [TableSummary], in tree: String) throws
-        -> JSONObject
-    {
-        let all = listed.map(\.summary).sorted {
-            $0.smallestUserKey.lexicographicallyPrecedes($1.smallestUserKey)
-        }
+    private func read(
+        _ listed: [TreeShape.Listed], past: [TableSummary], log: Replay?, in tree: String
+    ) throws -> JSONObject {
         let drawn = Array(
             listed.sorted { $0.summary.bytes > $1.summary.bytes }.prefix(limits.tables))
         var tables = PageTables(drawn.map(\.summary) + past, keys: inspector.keys)
-        var conversations = SpaceTally(.conversation, top: limits.conversations)
-        for table in all.showingProgress("reading tables") {
+        let isLibrary = listed.first?.summary.keyspace == Keyspace.store.rawValue
+        var space = SpaceTally(isLibrary ? .prefix : .conversation, top: limits.conversations)
+        let finder = DeadRowFinder(listed, log: log) { try inspector.tables.open($0, in: tree) }
+        for table in listed.byFirstKey.showingProgress("reading tables") {
             try tables.read(
-                table, in: tree, runsMax: max(1, limits.runs / drawn.count), inspector.tables)
+                table.summary, in: tree, runsMax: max(1, limits.runs / drawn.count),
+                inspector.tables)
             // The line above has reported any damage.
-            try? conversations.add(
-                inspector.tables.open(tree + "/" + TableName.make(table.fileID)), level: nil,
+            try? space.add(
+                inspector.tables.open(table.summary, in: tree), listed: table, finder: finder,
                 keys: KeyText())
         }
-        conversations.complete { $0.partition != nil }
+        space.complete { $0.partition != nil }
         return [
             "tables": tables.fields, "present": Timeline.places(drawn),
-            "keyspaces": PageTables.keyspaces(of: all),
-            "conversations": lines(of: conversations),
+            "keyspaces": PageTables.keyspaces(of: listed.map(\.summary)),
+            isLibrary ? "prefixes" : "conversations": lines(of: space),
+            "deadBytes": space.total.deadBytes.rounded(),
         ]
     }
 
-    /// The largest conversations, and a line for all others.
+    /// The largest conversations or prefixes, and a line for all others.
     private func lines(of tally: SpaceTally) -> [JSONObject] {
         func line(_ name: String, _ share: SpaceTally.Share) -> JSONObject {
-            ["name": name, "bytes": share.tableBytes.rounded(), "count": share.rows]
+            [
+                "name": name, "bytes": share.tableBytes.rounded(), "count": share.rows,
+                "deadBytes": share.deadBytes.rounded(),
+            ]
         }
-        let largest = tally.lines.map { name, share -> JSONObject in
-            let title = UserID(name.text).flatMap { inspector.keys.text?.name($0) }
-            return line(title ?? name.text, share) + ["id": name.text]
+        let keys = inspector.keys
+        let largest = tally.lines.enumerated().map { rank, tallied -> JSONObject in
+            let (name, share) = tallied
+            guard name.isOfLibrary, let prefix = name.partition else {
+                let title = UserID(name.text).flatMap { keys.text?.name($0) }
+                return line(title ?? name.text, share) + ["id": name.text]
+            }
+            // Hexadecimal digits would not hide the library's keys.
+            let words =
+                keys.text == nil && !keys.isHex
+                ? "prefix \(rank + 1)" : keys.describe(prefix, keyspace: Keyspace.store.rawValue)
+            return line(words, share) + ["id": words]
         }
         let rest = line(counted(tally.rest.count, "other", "others"), tally.rest.share)
         return tally.rest.count > 0 ? largest + [rest] : largest

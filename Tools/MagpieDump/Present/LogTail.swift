@@ -135,7 +135,7 @@ extension Places {
             let count = try? LogTail(of: data, places: self, report: .silent).count, count > 0
         else { return nil }
         let remedy =
-            has(data + "/STORE") ? "closing the store" : "`magpie admin flush` on the running node"
+            isLibrary(data) ? "closing the store" : "`magpie admin flush` on the running node"
         return
             "\(counted(count, "entry is", "entries are")) only in the log: \(remedy) writes tables"
     }

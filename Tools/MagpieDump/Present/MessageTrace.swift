@@ -115,9 +115,7 @@ struct MessageTrace {
         let tables = listed.filter {
             $0.summary.keyspace == Keyspace.entries.rawValue && $0.summary.mayHold(key)
         }
-        for table in tables.sorted(by: {
-            ($1.level, $0.summary.fileID) < ($0.level, $1.summary.fileID)
-        }) {
+        for table in tables {
             let path = rows.data + "/tree/" + TableName.make(table.summary.fileID)
             try report.guarding(path) {
                 let row = try TableInspector(places: places, report: report).open(path)

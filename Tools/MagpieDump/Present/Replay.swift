@@ -20,18 +20,13 @@ final class Replay {
     /// A shard's replay ends at the first entry that cannot be applied, which is reported.
     init(of data: String, places: Places, report: Report) throws {
         let tail = try LogTail(of: data, places: places, report: report)
-        var options = TreeOptions(keyspaces: KeySchema.all + [.store])
-        options.blockCacheBytes = 32 << 20
-        options.opensDespiteDamage = true
-        let tree = try Tree.read(
-            fileSystem: places.fileSystem, directory: data + "/tree", options: options,
-            scheduler: ThreadScheduler(), onFailure: { _ in })
+        let tree = try places.readTree(in: data + "/tree")
         for (_, error) in tree.damagedTables { report.add(failure: error, reading: data) }
         let count = UInt32(min(max(tail.shardCount - 1, 1), 1_024))
         tableShards = Result { try ShardMap(of: tree.snapshot(), presentShards: count) }
         do {
             writes = try Self.apply(
-                tail, to: tree, shards: tableShards, isLibrary: places.has(data + "/STORE"), report)
+                tail, to: tree, shards: tableShards, isLibrary: places.isLibrary(data), report)
         } catch {
             tree.close()
             throw error
@@ -98,5 +93,24 @@ final class Replay {
     /// Visits each row that the log wrote, oldest first.
     func forEachRow(_ visit: (WriteBatch.Row, LogTail.Origin) -> Void) {
         for (origin, rows) in writes { rows.forEach { visit($0, origin) } }
+    }
+}
+
+extension Places {
+    /// Opens a tree for reading, whatever tables it lacks. The caller closes it.
+    func readTree(in directory: String) throws -> Tree {
+        var options = TreeOptions(keyspaces: KeySchema.all + [.store])
+        options.blockCacheBytes = 32 << 20
+        options.opensDespiteDamage = true
+        return try Tree.read(
+            fileSystem: fileSystem, directory: directory, options: options,
+            scheduler: ThreadScheduler(), onFailure: { _ in })
+    }
+
+    /// A tree's own estimate of its dead bytes, from a sample of its rows; nil if it does not open.
+    func garbage(ofTree directory: String) -> TreeGarbage? {
+        guard let tree = try? readTree(in: directory) else { return nil }
+        defer { tree.close() }
+        return tree.sampledGarbage()
     }
 }

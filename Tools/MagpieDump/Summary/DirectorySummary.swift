@@ -1,5 +1,6 @@
 import BlobStore
 import Bytes
+import LSMTree
 import NodeDirectory
 import Platform
 import SearchIndex
@@ -13,7 +14,7 @@ struct DirectorySummary {
     let screen: Screen
 
     func write() {
-        let isLibrary = places.has(data + "/STORE")
+        let isLibrary = places.isLibrary(data)
         let state = LockState(of: data, places.fileSystem)
         let node = try? Superblock.read(data + "/SUPERBLOCK", places.fileSystem).number
         let what = isLibrary ? "a MagpieStore" : node.map { "node \($0)" } ?? "a node"
@@ -34,7 +35,12 @@ struct DirectorySummary {
         let path = data.shellWord
         let check = ("db check \(path)", "read and check everything")
         if !isSound { return [check, ("db repair \(path)", "what a repair would do")] }
-        if isLibrary { return [check, ("sst scan \(path) --text", "the rows of the tables")] }
+        if isLibrary {
+            return [
+                check, ("db space \(path) --by prefix --text", "what takes the room"),
+                ("db export \(path)", "the live rows"),
+            ]
+        }
         return [
             check, ("db space \(path) --by conversation", "what takes the room"),
             ("trace CONVERSATION/SEQ \(path)", "follow one message"),
@@ -58,9 +64,11 @@ struct DirectorySummary {
 
     private func addTree() {
         let all = files(in: "tree") { TableName.fileID($0) != nil }
-        let hint =
-            all.isEmpty && !places.has(data + "/STORE") ? "`magpie admin flush` writes some" : ""
-        screen.add("tree", bytes: bytes(all), all.count, "tables", hint)
+        let dead = places.garbage(ofTree: data + "/tree")?.deadBytes
+        var remark = dead.map { "about \($0.sizeInWords) dead" } ?? ""
+        if all.isEmpty { remark = places.isLibrary(data) ? "" : "`magpie admin flush` writes some" }
+        screen.add(
+            "tree", bytes: bytes(all), all.count, "tables", remark, fields: ["deadBytes": dead])
         guard let shape = try? places.currentManifest(in: data + "/tree")?.uncheckedShape() else {
             return
         }

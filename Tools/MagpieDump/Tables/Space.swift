@@ -8,6 +8,9 @@ import SortedTable
 /// What a space report has a line for.
 enum SpaceGrouping: String, CaseIterable {
     case keyspace, level, conversation, user, prefix
+
+    /// Whether it reads the rows, and not only what each table says of itself.
+    var readsRows: Bool { self != .keyspace && self != .level }
 }
 
 /// Where the bytes of tables are.
@@ -33,6 +36,9 @@ struct SpaceTally {
         var tableBytes: Double = 0
         /// What of that is no data block: index, filters, properties, footer.
         var overheadBytes: Double = 0
+        /// The rows of tables that no read returns, and their share of the files.
+        var deadRows: UInt64 = 0
+        var deadBytes: Double = 0
         /// The rows that are only in the log, their bytes, and those that may not be committed.
         var logRows: UInt64 = 0
         var logBytes: UInt64 = 0
@@ -49,20 +55,31 @@ struct SpaceTally {
             left.valueBytes += right.valueBytes
             left.tableBytes += right.tableBytes
             left.overheadBytes += right.overheadBytes
+            left.deadRows += right.deadRows
+            left.deadBytes += right.deadBytes
             left.logRows += right.logRows
             left.logBytes += right.logBytes
             left.unsureRows += right.unsureRows
         }
     }
 
-    /// The name of a line, and the partition that has all its rows, if one has.
+    /// The name of a line, and the partition or prefix that has all its rows, if one has.
     struct Name: Hashable {
         let text: String
         var partition: [UInt8]?
+        /// Whether ``partition`` is the start of keys of the library.
+        var isOfLibrary: Bool = false
+    }
+
+    /// What is known of the dead bytes.
+    enum Dead {
+        case unknown, estimated, counted
     }
 
     private let grouping: SpaceGrouping
+    private let depth: Int
     private let top: Int
+    private(set) var dead: Dead = .unknown
     private var shares: [Name: Share] = [:]
     private(set) var total = Share()
     /// The largest of the complete lines, largest first.
@@ -70,15 +87,40 @@ struct SpaceTally {
     /// The sum of the other complete lines, and their number.
     private(set) var rest: (share: Share, count: Int) = (Share(), 0)
 
-    init(_ grouping: SpaceGrouping, top: Int) { (self.grouping, self.top) = (grouping, top) }
+    init(_ grouping: SpaceGrouping, depth: Int = 1, top: Int) {
+        (self.grouping, self.depth, self.top) = (grouping, depth, top)
+    }
 
-    /// Takes all rows of a table. `level` is nil when nobody says where it stands.
-    mutating func add(_ reader: TableReader, level: Int?, keys: KeyText) throws {
-        let name = KeyText.keyspaceName(reader.properties.keyspace)
-        switch grouping {
-        case .keyspace: add(whole: reader, to: name)
-        case .level: add(whole: reader, to: level.map { "\(name) level \($0)" } ?? name)
-        case .conversation, .user, .prefix: try add(rowsOf: reader, keys)
+    /// Takes all rows of a table that belongs to no known tree, so that none counts as dead.
+    mutating func add(_ reader: TableReader, keys: KeyText) throws {
+        if grouping.readsRows { return try add(rowsOf: reader, judge: nil, keys) }
+        add(whole: reader, level: 0)
+    }
+
+    /// Takes all rows of a table of a tree.
+    mutating func add(
+        _ reader: TableReader, listed: TreeShape.Listed, finder: DeadRowFinder, keys: KeyText
+    ) throws {
+        guard grouping.readsRows else { return add(whole: reader, level: listed.level) }
+        func count(readsYounger: Bool) throws {
+            let judge = try finder.cursor(for: listed.summary, readsYounger: readsYounger)
+            try add(rowsOf: reader, judge: judge, keys)
+        }
+        dead = .counted
+        // Damage in a younger table is reported in that table's turn, and must not hide this one.
+        if (try? count(readsYounger: true)) == nil { try count(readsYounger: false) }
+    }
+
+    /// Takes a tree's estimate of its dead bytes, once all its tables are there.
+    mutating func add(_ garbage: TreeGarbage) {
+        dead = .estimated
+        for keyspace in garbage.keyspaces {
+            for (number, level) in keyspace.levels.enumerated() {
+                let name = name(ofKeyspace: keyspace.name, "level \(number)")
+                guard let share = shares[name] else { continue }
+                let bytes = min(Double(level.deadBytes), share.tableBytes - share.deadBytes)
+                add(Share(deadBytes: bytes), to: name)
+            }
         }
     }
 
@@ -95,34 +137,40 @@ struct SpaceTally {
         }
         let keyspace = row.keyspace.rawValue
         let line =
-            switch grouping {
-            case .keyspace: Name(text: KeyText.keyspaceName(keyspace))
-            case .level: Name(text: KeyText.keyspaceName(keyspace) + " log")
-            case .conversation, .user, .prefix:
-                name(Array(row.key.prefix(KeySchema.partitionBytes + 1)), keyspace, keys)
-            }
-        shares[line, default: Share()] += share
+            grouping.readsRows
+            ? name(Array(head(of: row.key, keyspace)), keyspace, keys)
+            : name(ofKeyspace: KeyText.keyspaceName(keyspace), "log")
+        add(share, to: line)
+    }
+
+    private mutating func add(_ share: Share, to name: Name) {
+        shares[name, default: Share()] += share
         total += share
     }
 
-    private mutating func add(whole reader: TableReader, to name: String) {
+    private mutating func add(whole reader: TableReader, level: Int) {
         let properties = reader.properties
         let share = Share(
             rows: properties.rows, deletes: properties.deletes,
             rangeDeletes: properties.rangeDeletes, keyBytes: properties.rawKeyBytes,
             valueBytes: properties.rawValueBytes, tableBytes: Double(reader.bytes),
             overheadBytes: Double(reader.bytes) - Double(properties.dataBytes))
-        shares[Name(text: name), default: Share()] += share
-        total += share
+        let keyspace = KeyText.keyspaceName(properties.keyspace)
+        add(share, to: name(ofKeyspace: keyspace, "level \(level)"))
     }
 
-    private mutating func add(rowsOf reader: TableReader, _ keys: KeyText) throws {
-        let keyspace = reader.properties.keyspace
-        let first = reader.firstUserKey.prefix(KeySchema.partitionBytes)
-        complete { $0.partition?.lexicographicallyPrecedes(first) ?? false }
+    private mutating func add(
+        rowsOf reader: TableReader, judge: DeadRowFinder.Cursor?, _ keys: KeyText
+    ) throws {
+        let (keyspace, first) = (reader.properties.keyspace, reader.firstUserKey)
+        complete { name in
+            name.partition.map { $0.lexicographicallyPrecedes(first) && !first.starts(with: $0) }
+                ?? false
+        }
         var byName: [Name: Share] = [:]
         for tombstone in reader.rangeTombstones {
-            byName[name(tombstone.lower, keyspace, keys), default: Share()].rangeDeletes += 1
+            let head = tombstone.lower.withUnsafeBytes { Array(self.head(of: $0, keyspace)) }
+            byName[name(head, keyspace, keys), default: Share()].rangeDeletes += 1
         }
         // Rows of a partition stand together: its name is made once.
         var partition: [UInt8] = []
@@ -130,8 +178,7 @@ struct SpaceTally {
         let rows = reader.makeIterator()
         try rows.seekToFirst()
         while rows.isValid {
-            let userKey = InternalKey.userKey(rows.key)
-            let head = userKey.prefix(KeySchema.partitionBytes + 1)
+            let head = head(of: InternalKey.userKey(rows.key), keyspace)
             if !head.elementsEqual(partition) {
                 if current.rows > 0 {
                     byName[name(partition, keyspace, keys), default: Share()] += current
@@ -143,38 +190,54 @@ struct SpaceTally {
             current.deletes += InternalKey.kind(rows.key) == .delete ? 1 : 0
             current.keyBytes += UInt64(rows.key.count)
             current.valueBytes += UInt64(rows.value.count)
+            if try judge?.isDead(rows) == true {
+                current.deadRows += 1
+                current.deadBytes += Double(rows.key.count + rows.value.count)
+            }
             try rows.next()
         }
         if current.rows > 0 { byName[name(partition, keyspace, keys), default: Share()] += current }
-        charge(reader, &byName)
-        for (name, share) in byName {
-            shares[name, default: Share()] += share
-            total += share
-        }
+        charge(reader, byName)
     }
 
-    /// Charges the file to the groups by their raw bytes; when there are no rows, by tombstones.
-    private func charge(_ reader: TableReader, _ byName: inout [Name: Share]) {
+    /// Charges the file to the groups by their raw bytes; when there are no rows, by tombstones,
+    /// which no read returns. The shares come with raw bytes as their `deadBytes`.
+    private mutating func charge(_ reader: TableReader, _ byName: [Name: Share]) {
         let bytes = Double(reader.bytes)
         let overhead = bytes - Double(reader.properties.dataBytes)
-        let rows = reader.properties.rows
+        let hasRows = reader.properties.rows > 0
         func weight(_ share: Share) -> Double {
-            rows > 0
-                ? Double(share.keyBytes + share.valueBytes) : Double(share.rangeDeletes)
+            Double(hasRows ? share.keyBytes + share.valueBytes : share.rangeDeletes)
         }
-        let sum = byName.values.reduce(0) { $0 + weight($1) }
-        guard sum > 0 else { return }
-        for (name, share) in byName {
-            byName[name]?.tableBytes = bytes * weight(share) / sum
-            byName[name]?.overheadBytes = overhead * weight(share) / sum
+        let sum = max(1, byName.values.reduce(0) { $0 + weight($1) })
+        for (name, var share) in byName {
+            share.tableBytes = bytes * weight(share) / sum
+            share.overheadBytes = overhead * weight(share) / sum
+            share.deadBytes = hasRows ? bytes * share.deadBytes / sum : share.tableBytes
+            add(share, to: name)
         }
     }
 
-    /// The line that a key belongs to; its partition and one byte more are enough.
+    private func name(ofKeyspace keyspace: String, _ place: String) -> Name {
+        Name(text: grouping == .level ? "\(keyspace) \(place)" : keyspace)
+    }
+
+    /// The start of a key that decides its line: the library's prefix, or a partition and a byte.
+    private func head(of key: UnsafeRawBufferPointer, _ keyspace: UInt8) -> UnsafeRawBufferPointer {
+        keyspace == Keyspace.store.rawValue
+            ? StoreText.prefix(of: key, depth: depth)
+            : UnsafeRawBufferPointer(rebasing: key.prefix(KeySchema.partitionBytes + 1))
+    }
+
+    /// The line of the keys with this head.
     private func name(_ key: [UInt8], _ keyspace: UInt8, _ keys: KeyText) -> Name {
+        if keyspace == Keyspace.store.rawValue {
+            guard grouping == .prefix else { return Name(text: "other") }
+            return Name(text: "0x" + Hex.encode(key), partition: key, isOfLibrary: true)
+        }
         let partition = Array(key.prefix(KeySchema.partitionBytes))
         func line(_ text: String) -> Name { Name(text: text, partition: partition) }
-        guard keyspace != Keyspace.store.rawValue, key.count >= KeySchema.partitionBytes,
+        guard key.count >= KeySchema.partitionBytes,
             let owner = Identifier<UserKind>(bytes: key[2..<KeySchema.partitionBytes])
         else { return grouping == .prefix ? line("0x" + Hex.encode(key)) : Name(text: "other") }
         let text = keys.isHex ? "0x" + Hex.encode(partition) : "\(owner)"
@@ -207,79 +270,7 @@ struct SpaceTally {
 }
 
 extension TableReader {
-    fileprivate var firstUserKey: ArraySlice<UInt8> {
+    var firstUserKey: ArraySlice<UInt8> {
         properties.smallest.dropLast(InternalKey.trailerBytes)
-    }
-}
-
-extension Report {
-    /// A space report; with `text`, titles and user names stand beside the identifiers.
-    func add(_ tally: inout SpaceTally, text: ChatText?) {
-        tally.complete()
-        for (name, share) in tally.lines {
-            add("space", name.text, share, shownAs: text?.named(name.text))
-        }
-        if tally.rest.count > 0 { add("rest", "\(tally.rest.count) others", tally.rest.share) }
-        add("total", "total", tally.total)
-    }
-
-    private func add(
-        _ kind: String, _ name: String, _ share: SpaceTally.Share, shownAs text: String? = nil
-    ) {
-        let table = UInt64(share.tableBytes.rounded())
-        let overhead = UInt64(share.overheadBytes.rounded())
-        var log = share.logRows > 0 ? "; \(share.logRows) rows only in the log" : ""
-        if share.unsureRows > 0 { log += ", \(share.unsureRows) may not be committed" }
-        add(
-            kind,
-            "  \(text ?? name): \(table) bytes on disk (\(overhead) overhead), "
-                + "keys \(share.keyBytes), values \(share.valueBytes), \(share.rows) rows, "
-                + "\(share.deletes) deletes, \(share.rangeDeletes) range deletes\(log)",
-            [
-                "name": name, "tableBytes": table, "overheadBytes": overhead,
-                "keyBytes": share.keyBytes, "valueBytes": share.valueBytes, "rows": share.rows,
-                "deletes": share.deletes, "rangeDeletes": share.rangeDeletes,
-                "logRows": share.logRows, "logBytes": share.logBytes,
-                "unsureRows": share.unsureRows,
-            ] + (text.map { ["text": $0] } ?? [:]))
-    }
-}
-
-extension TableInspector {
-    /// `sst space`: the bytes of all tables under a path.
-    func space(_ path: String, by grouping: SpaceGrouping, top: Int) throws {
-        if grouping == .level { throw UsageMistake("levels are the manifest's: use db space") }
-        var tally = SpaceTally(grouping, top: top)
-        var tables: [(path: String, first: ArraySlice<UInt8>)] = []
-        try each(path) { tables.append(($0, $1.firstUserKey)) }
-        tables.sort { $0.first.lexicographicallyPrecedes($1.first) }
-        for (path, _) in tables.showingProgress("counting rows") {
-            try report.guarding(path) { try tally.add(open(path), level: nil, keys: keys) }
-        }
-        report.add(&tally, text: keys.text)
-    }
-}
-
-extension ManifestInspector {
-    /// `db space`: the bytes of the tables that the manifest lists, and the rows of the log.
-    func space(_ path: String, by grouping: SpaceGrouping, top: Int) throws {
-        try each(path) { manifest in
-            guard let shape = try shape(manifest) else { return }
-            report.add("tree", "\(manifest.directory):", ["directory": manifest.directory])
-            var tally = SpaceTally(grouping, top: top)
-            try replay(beside: manifest)?.forEachRow {
-                tally.add($0, isCommitted: $1.isCommitted, keys: keys)
-            }
-            let sorted = shape.tables.sorted {
-                $0.summary.smallestUserKey.lexicographicallyPrecedes($1.summary.smallestUserKey)
-            }
-            for listed in sorted.showingProgress("counting rows") {
-                let table = manifest.directory + "/" + TableName.make(listed.summary.fileID)
-                try report.guarding(table) {
-                    try tally.add(tables.open(table), level: listed.level, keys: keys)
-                }
-            }
-            report.add(&tally, text: keys.text)
-        }
     }
 }

@@ -27,6 +27,11 @@ struct TableInspector {
             file: file, fileID: id, cache: BlockCache(budgetBytes: 8 << 20, shardsMax: 1))
     }
 
+    /// Opens a table that the manifest of a tree lists.
+    func open(_ table: TableSummary, in tree: String) throws -> TableReader {
+        try open(tree + "/" + TableName.make(table.fileID))
+    }
+
     /// `sst check`: everything that can be checked, for every table.
     func check(_ path: String) throws {
         try each(path) { path, reader in

@@ -121,7 +121,7 @@ struct TreeComparison {
         return try VisibleRows(
             content.tables.filter { $0.keyspace == keyspace }, keyspace: keyspace, now: now
         ) { summary in
-            try inspector.open(content.directory + "/" + TableName.make(summary.fileID))
+            try inspector.open(summary, in: content.directory)
         }
     }
 

@@ -10,6 +10,18 @@ struct TreeShape {
         var summary: TableSummary
         /// Where the record that added it stands.
         var offset: UInt64
+
+        /// Orders by keyspace, and then as a read looks: by level, level 0 from new to old, and
+        /// the other levels by first key.
+        static func precedes(_ left: Listed, _ right: Listed) -> Bool {
+            func place(_ table: Listed) -> (UInt8, Int, UInt64) {
+                let age = table.level == 0 ? ~table.summary.properties.maxSequence : 0
+                return (table.summary.keyspace, table.level, age)
+            }
+            if place(left) != place(right) { return place(left) < place(right) }
+            let order = InternalKey.compare(left.summary.smallest, right.summary.smallest)
+            return order == 0 ? left.summary.fileID < right.summary.fileID : order < 0
+        }
     }
 
     private(set) var byID: [UInt64: Listed] = [:]
@@ -23,16 +35,7 @@ struct TreeShape {
     /// Records taken.
     private(set) var records = 0
 
-    /// The listed tables by keyspace, level, then first key.
-    var tables: [Listed] {
-        byID.values.sorted { left, right in
-            let a = (left.summary.keyspace, left.level)
-            let b = (right.summary.keyspace, right.level)
-            if a != b { return a < b }
-            let order = InternalKey.compare(left.summary.smallest, right.summary.smallest)
-            return order == 0 ? left.summary.fileID < right.summary.fileID : order < 0
-        }
-    }
+    var tables: [Listed] { byID.values.sorted(by: Listed.precedes) }
 
     /// Takes the record at `offset`; what is wrong with it, or nil.
     mutating func apply(_ edit: ManifestEdit, at offset: UInt64) -> String? {
@@ -73,5 +76,11 @@ struct TreeShape {
                 && left.summary.keyspace == right.summary.keyspace
                 && InternalKey.compare(left.summary.largest, right.summary.smallest) >= 0
         }
+    }
+}
+
+extension [TreeShape.Listed] {
+    var byFirstKey: Self {
+        sorted { $0.summary.smallestUserKey.lexicographicallyPrecedes($1.summary.smallestUserKey) }
     }
 }

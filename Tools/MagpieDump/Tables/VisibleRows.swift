@@ -9,8 +9,7 @@ import SortedTable
 /// sequences, not by levels, so it is a second opinion on the tree's own merge.
 struct VisibleRows {
     private var merge: TableMerge
-    private let isExpiring: Bool
-    private let now: UInt64
+    private let expiry: Expiry
     /// The user key of the current row; nil at the end.
     private(set) var key: [UInt8]?
     /// Its value.
@@ -25,9 +24,7 @@ struct VisibleRows {
         open: @escaping (TableSummary) throws -> TableReader
     ) throws {
         merge = try TableMerge(tables, from: first, open: open)
-        let options = KeySchema.all.first { $0.keyspace.rawValue == keyspace }
-        isExpiring = options?.isExpiring ?? false
-        self.now = now
+        expiry = Expiry(keyspace: keyspace, now: now)
         try advance()
     }
 
@@ -37,7 +34,7 @@ struct VisibleRows {
             let userKey = [UInt8](InternalKey.userKey(merge.key))
             let sequence = InternalKey.sequence(merge.key)
             let isHidden =
-                InternalKey.kind(merge.key) == .delete || isExpired(merge.value)
+                InternalKey.kind(merge.key) == .delete || expiry.hides(merge.value)
                 || merge.covering.contains { $0.tombstone.sequence > sequence }
             if !isHidden { value = [UInt8](merge.value) }
             // The older rows of the key follow.
@@ -51,9 +48,20 @@ struct VisibleRows {
         }
         key = nil
     }
+}
 
-    private func isExpired(_ value: UnsafeRawBufferPointer) -> Bool {
-        guard isExpiring, value.count >= 8 else { return false }
+/// Tells which rows of a keyspace have expired.
+struct Expiry {
+    /// In wall milliseconds; 0 if the keyspace's rows never expire.
+    private let now: UInt64
+
+    init(keyspace: UInt8, now: UInt64) {
+        let options = KeySchema.all.first { $0.keyspace.rawValue == keyspace }
+        self.now = options?.isExpiring == true ? now : 0
+    }
+
+    func hides(_ value: UnsafeRawBufferPointer) -> Bool {
+        guard now > 0, value.count >= 8 else { return false }
         let expiry = UInt64(littleEndian: value.loadUnaligned(as: UInt64.self))
         return expiry > 0 && expiry <= now
     }

@@ -67,6 +67,7 @@ function showHeader() {
     ...[
       ["All stores", size(sum(data.stores, "bytes"))],
       [count(total("tables"), "table"), size(total("bytes"))],
+      ["Dead in tables", total("bytes") ? size(data.deadBytes) : "–"],
       ["Rows in tables", number(total("rows"))],
       ["Compression", ratio(total("rawBytes"), total("dataBytes"))],
       ["Write amplification", ratio(flushed + merged, flushed)],
@@ -79,16 +80,18 @@ function showHeader() {
 }
 
 function showShares(id, heads, paint) {
-  const all = sum(data[id], "bytes");
-  const most = Math.max(...data[id].map((share) => share.bytes));
+  const shares = data[id] ?? [];
+  const all = sum(shares, "bytes");
+  const most = Math.max(...shares.map((share) => share.bytes));
   fill(
     id,
-    [heads[0], "", "Size", "Share", heads[1]],
-    data[id].map((share) => [
+    [heads[0], "", "Size", "Share", ...heads.slice(1)],
+    shares.map((share) => [
       make("bdi", { title: share.id ?? share.name }, share.name),
       bar(share.bytes, most, color(paint(share))),
       size(share.bytes),
       percent(share.bytes, all),
+      ...("deadBytes" in share ? [size(share.deadBytes)] : []),
       number(share.count),
     ]),
   );
@@ -115,7 +118,8 @@ function showCompression() {
 
 showHeader();
 showShares("stores", ["Store", "Files"], () => 3);
-showShares("conversations", ["Conversation", "Rows"], (share) => (share.id ? 6 : 7));
+showShares("conversations", ["Conversation", "Dead", "Rows"], (share) => (share.id ? 6 : 7));
+showShares("prefixes", ["Prefix", "Dead", "Rows"], (share) => (share.id ? 6 : 7));
 showCompression();
 
 // --- The blocks of one table ---
