@@ -155,6 +155,15 @@ import Testing
         }
     }
 
+    @Test func aScanBeginsAndEndsAtKeysWithATitle() throws {
+        let (lines, _) = try disk.inspect {
+            try TableCommands.Scan.parse(["/data", "--from", "hut/2", "--to", "hut/3"])
+                .scan("/data", with: TableInspector(places: $0, report: $1))
+        }
+        let entries = lines.filter { $0.hasPrefix("  entry ") }
+        #expect(!entries.isEmpty && entries.allSatisfy { $0.contains(" seq 2 ") }, "\(lines)")
+    }
+
     @Test func anExportHasMessagesAsTheyAreNow() throws {
         var text = ""
         try TreeCommands.Export.parse(["/data"]).export(

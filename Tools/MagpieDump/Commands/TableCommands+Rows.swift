@@ -6,19 +6,21 @@ extension TableCommands {
             abstract: "Prints rows in order.",
             discussion: Manual.page(
                 """
-                Keys on the command line are identifiers (all rows of that user or \
-                conversation), ID/SEQ or hexadecimal bytes. In a row, `put #32` gives the tree's \
-                sequence number. A damaged block is reported and skipped.
+                \(KeyLookup.help)
 
-                People's text needs --text, and secrets show as <secret>. --hex prints the \
-                stored bytes, which hide nothing.
+                In a row, `put #32` gives the tree's sequence number. A damaged block is reported \
+                and skipped.
+
+                People's text and the values of the library need --text, and secrets show as \
+                <secret>. --hex prints the stored bytes, which hide nothing.
                 """,
-                examples: "sst scan 00000000000000ab.sst --from 0005c0ff --limit 50",
+                examples: "sst scan 00000000000000ab.sst --from 0x0005c0ff --limit 50",
+                "sst scan ./store --from job/100 --to job/200 --text",
                 "sst scan ./data --keys-only --hex", "sst scan ./data --text | grep -i lantern"))
         @Argument(help: "Table files or directories.", completion: .file())
         var paths: [String]
-        @Option(help: "The first user key.") var from: String?
-        @Option(help: "The user key to stop before.") var to: String?
+        @Option(help: ArgumentHelp("The first key.", valueName: "key")) var from: String?
+        @Option(help: ArgumentHelp("The key to stop before.", valueName: "key")) var to: String?
         @Option(help: "Rows at most, of each path.") var limit: Int?
         @Flag(help: "Leave out the values.") var keysOnly = false
         @OptionGroup var common: CommonOptions
@@ -28,12 +30,18 @@ extension TableCommands {
         }
 
         func run() throws {
-            let lower = try from.map(KeyText.parse)
-            let upper = try to.map(KeyText.parse)
             try common.inspectTables(paths) { inspector, path in
-                try inspector.scan(
-                    path, from: lower, to: upper, limit: limit ?? .max, showsValues: !keysOnly)
+                try scan(path, with: inspector)
             }
+        }
+
+        func scan(_ path: String, with inspector: TableInspector) throws {
+            func key(_ text: String) throws -> [UInt8] {
+                try KeyLookup.prefix(text, around: paths[0], places: inspector.places)
+            }
+            try inspector.scan(
+                path, from: from.map(key), to: to.map(key), limit: limit ?? .max,
+                showsValues: !keysOnly)
         }
     }
 

@@ -8,6 +8,7 @@ import LSMTree
 /// could revive what that row had erased.
 final class PresentRows: RowView {
     let data: String
+    let places: Places
     /// Nil if the tree does not open. Then the tables that do open answer alone.
     let replay: Replay?
     private let tables: TableRows
@@ -21,7 +22,7 @@ final class PresentRows: RowView {
         data = places.dataDirectory(around: path) ?? path
         try places.expectExists(path)
         tables = try TableRows(around: data, places: places)
-        self.report = report
+        (self.places, self.report) = (places, report)
         replay = try Replay.attempt(data, places: places, report: report)
         salvage = replay.map { Salvage($0.snapshot) }
         // Conversations and accounts are found without the table of slots.

@@ -3,8 +3,9 @@ import ChatEngine
 import ChatModel
 import LSMTree
 import MagpieStore
+import SortedTable
 
-/// Turns the KEY of the `find` commands into the bytes that the wanted keys start with.
+/// Turns the KEY of any command or option into the bytes that the wanted keys start with.
 struct KeyLookup {
     static let help: String = """
         KEY is an identifier or its first four or more digits (all rows of that user, \
@@ -20,6 +21,12 @@ struct KeyLookup {
     static func prefix(_ text: String, around path: String, places: Places) throws -> [UInt8] {
         let literal = try? KeyText.parse(text)
         if let literal, text.hasPrefix("0x") { return literal }
+        if isOfLibrary(path, places) {
+            guard !text.isEmpty, !text.hasPrefix("0x") else {
+                throw UsageMistake("\(FieldText.quoted(text)) is no key. \(help)")
+            }
+            return Array(text.utf8)
+        }
         // Bytes and whole identifiers also work for a lone table and in a damaged directory.
         var isOpen = false
         var found: [UInt8]?
@@ -44,8 +51,15 @@ struct KeyLookup {
         return id
     }
 
+    /// Whether the keys under a path are the library's. A table tells, wherever it was copied to.
+    static func isOfLibrary(_ path: String, _ places: Places) -> Bool {
+        if places.dataDirectory(around: path).map(places.isLibrary) == true { return true }
+        let inspector = TableInspector(places: places, report: .silent)
+        let table = try? places.tables(path).lazy.compactMap { try? inspector.open($0) }.first
+        return table?.properties.keyspace == Keyspace.store.rawValue
+    }
+
     private func prefix(_ text: String) throws -> [UInt8]? {
-        if try firstKey(.store, from: []) != nil { return Array(text.utf8) }
         if text.hasPrefix("@") {
             return try KeyText.parse(rows.user(named: String(text.dropFirst())).description)
         }

@@ -40,9 +40,8 @@ struct KeyText {
 
     /// The stored bytes of a value; nil if they may hold a secret or withheld text.
     func hex(value: [UInt8], of key: [UInt8], keyspace: UInt8) -> String? {
-        if isHex || value.isEmpty || keyspace == Keyspace.store.rawValue {
-            return Hex.encode(value)
-        }
+        if isHex || value.isEmpty { return Hex.encode(value) }
+        if keyspace == Keyspace.store.rawValue { return text == nil ? nil : Hex.encode(value) }
         // A value may repeat its key, as that of an invitation does.
         guard !withholds(key, keyspace),
             let fields = try? DecodedKey(Keyspace(rawValue: keyspace), key)?.fields(of: value),

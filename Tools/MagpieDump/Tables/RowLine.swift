@@ -1,6 +1,7 @@
 import Bytes
 import ChatEngine
 import LSMTree
+import MagpieStore
 
 /// One version of a row, as a line of words or of JSON.
 struct RowLine {
@@ -56,6 +57,7 @@ struct RowLine {
 
     private func valueWords(_ value: [UInt8]) -> String {
         if let sentence = sentence(value) { return sentence }
+        if keyspace == Keyspace.store.rawValue { return hex(value) ?? "--text shows the value" }
         guard !keys.isHex, let decoded else { return hex(value) ?? "--hex shows the bytes" }
         do {
             return fields.words(try decoded.fields(of: value))
