@@ -56,6 +56,19 @@ import Testing
         #expect(values == (source == .manifest ? [[0], [0]] : [[1], nil]))
     }
 
+    @Test("The summary names a missing table, although the store opens without it")
+    func missingTable() throws {
+        let disk = SimulatedFileSystem(seed: 1)
+        let store = try open(disk)
+        try store.put([0], value: [0])
+        store.close()
+        let table = try #require(disk.paths(ending: ".sst").first)
+        disk.lose(table)
+        let (lines, problems) = try disk.inspect { try SummaryCommand.summarize("/store", $0, $1) }
+        let verdict = lines.first { $0.contains("Verdict: damaged. The store opens") }
+        #expect(problems == 1 && verdict?.contains(table) == true, "\(lines)")
+    }
+
     /// A store that was closed once has each row twice: in a table, and in its log.
     @Test(
         "The check foretells whether a store opens, and the repair of any one file loses nothing",
@@ -93,6 +106,6 @@ import Testing
                 #expect(try repaired.get([key]) == (key == 7 ? nil : [key, key]), "\(path)")
             }
         }
-        #expect(refusals >= 3)
+        #expect(refusals >= 2)
     }
 }

@@ -46,6 +46,9 @@ struct Judgement {
                 let library = StoreRepair(data, places.fileSystem)
                 owner = .library(library)
                 try library.judge()
+                let found = try library.reader(despiteDamage: true).read()
+                defer { found.tree.close() }
+                noteDamagedTables(found)
             }
         } catch {
             faults.append(error)
@@ -70,6 +73,10 @@ struct Judgement {
         let found = try check.reader.read()
         defer { found.tree.close() }
         try check.accept(found)
+        noteDamagedTables(found)
+    }
+
+    private mutating func noteDamagedTables(_ found: RecoveredStore) {
         let quarantined = found.tree.damagedTables.map(\.error)
         if !quarantined.isEmpty { outcome = .startsWithQuarantine }
         faults += quarantined + (found.replayedDamage ?? [])
@@ -89,9 +96,10 @@ struct Judgement {
     /// The outcome as a sentence.
     var forecast: String {
         let isLibrary = if case .library = owner { true } else { false }
+        let start = isLibrary ? "The store opens" : "The node starts"
         return switch outcome {
-        case .starts: isLibrary ? "The store opens" : "The node starts"
-        case .startsWithQuarantine: "The node starts, but what needs the damaged tables fails"
+        case .starts: start
+        case .startsWithQuarantine: start + ", but what needs the damaged tables fails"
         case .rebuilds: "The next start rebuilds the node from its peers"
         case .refuses: isLibrary ? "The store does not open" : "The node does not start"
         }
