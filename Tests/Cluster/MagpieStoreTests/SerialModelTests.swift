@@ -3,10 +3,11 @@ import LSMTree
 import MagpieStore
 import Platform
 import SimulatedPlatform
+import Synchronization
 import TestSupport
 import Testing
 
-/// Threads and tasks run transactions until the store is killed.
+/// Threads and tasks run transactions, and the store is killed among them.
 ///
 /// Each transaction leaves a receipt, with its seed and a digest of what it has read. The receipts
 /// lie in the log in the order of the commits, and a model that runs the transactions one by one in
@@ -97,20 +98,20 @@ import Testing
         return try Store(directory: "/store", setup: setup, files: disk)
     }
 
-    /// Returns when the store has failed.
     private static func work(
-        _ store: Store, seeds: UInt64, isTask: Bool, done: @escaping @Sendable (UInt64) -> Void
+        _ store: Store, seeds: Range<UInt64>, isTask: Bool,
+        done: @escaping @Sendable (UInt64) -> Void
     ) async {
         guard isTask else {
             try? await Blocking.run {
-                for seed in seeds... {
+                for seed in seeds {
                     try store.transaction { try run(seed, in: $0) }
                     done(seed)
                 }
             }
             return
         }
-        for seed in seeds... {
+        for seed in seeds {
             guard (try? await store.async.transaction { try run(seed, in: $0) }) != nil else {
                 return
             }
@@ -127,24 +128,30 @@ import Testing
         for life in UInt64(0)..<4 {
             let applied = Recorded<UInt64>()
             let store = try open(disk, applied)
-            let (acknowledged, enough) = (Recorded<UInt64>(), Latch(20 + dice.below(150)))
-            var (promised, next) = ([UInt64](), disk)
-            try await withThrowingTaskGroup { group in
+            let acknowledged = Recorded<UInt64>()
+            let count = Atomic(0)
+            let (last, cutSeed) = (20 + dice.below(150), dice.generator.next())
+            let killed = Recorded<(promised: [UInt64], disk: SimulatedFileSystem)>()
+            // The old store works on after the kill, so it tells the order of all in the copy.
+            let done: @Sendable (UInt64) -> Void = { [disk] seed in
+                acknowledged.add(seed)
+                guard count.add(1, ordering: .relaxed).newValue == last else { return }
+                let promised = acknowledged.all
+                killed.add(
+                    (promised, life % 2 == 0 ? disk.copy() : disk.crashedCopy(seed: cutSeed)))
+            }
+            await withDiscardingTaskGroup { group in
                 for worker in UInt64(0)..<12 {
+                    let first = ((seed * 10 + life) * 100 + worker) * 100
                     group.addTask {
-                        let seeds = ((seed * 10 + life) * 100 + worker) * 1_000_000
-                        await Self.work(store, seeds: seeds, isTask: worker % 2 == 0) {
-                            acknowledged.add($0)
-                            enough.countDown()
-                        }
+                        await Self.work(
+                            store, seeds: first..<first + 16, isTask: worker % 2 == 0, done: done)
                     }
                 }
-                try await opening(of: enough)
-                promised = acknowledged.all
-                next = life % 2 == 0 ? disk.copy() : disk.crashedCopy(seed: dice.generator.next())
-                // The old store works on, so it tells the order of all that the copy may hold.
-                await store.async.close()
             }
+            await store.async.close()
+            #expect(acknowledged.all.count == 12 * 16)
+            let (promised, next) = try #require(killed.last)
             disk = next
             let found = try Store.tiny(disk, mode: .readOnly).all()
             let order = applied.all.filter { model[Self.receipt($0)] == nil }
