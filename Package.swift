@@ -24,30 +24,33 @@ let unoptimized = optimized + [.unsafeFlags(noOptimization)]
 /// For large tools whose speed matters to people, but not to their tests.
 let unoptimizedInTests = optimized + [.unsafeFlags(noOptimization, .when(traits: ["Testable"]))]
 
-let asyncHTTPClient = Target.Dependency.product(
-    name: "AsyncHTTPClient", package: "async-http-client")
-let argumentParser = Target.Dependency.product(
-    name: "ArgumentParser", package: "swift-argument-parser")
-let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
-let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
-let nioHTTPTypes = Target.Dependency.product(name: "NIOHTTPTypes", package: "swift-nio-extras")
-let nioHTTPTypesHTTP1 = Target.Dependency.product(
-    name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras")
-let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
-let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
-let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
-let nioHTTP1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
-let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
-let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
-let nioSSL = Target.Dependency.product(name: "NIOSSL", package: "swift-nio-ssl")
-let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummingbird")
-let hummingbirdCore = Target.Dependency.product(name: "HummingbirdCore", package: "hummingbird")
-let protobuf = Target.Dependency.product(name: "SwiftProtobuf", package: "swift-protobuf")
-let signals = Target.Dependency.product(
-    name: "UnixSignals", package: "swift-service-lifecycle")
-let lifecycle = Target.Dependency.product(
-    name: "ServiceLifecycle", package: "swift-service-lifecycle")
-let yams = Target.Dependency.product(name: "Yams", package: "Yams")
+/// A product of another package. SwiftPM fetches a package only if one of these traits is on, so a
+/// program on MagpieStore turns off `Chat`, the default. `--traits Testable` turns it off too, and
+/// must not name it: SwiftPM passes several traits in a random order, and would compile again.
+func product(_ name: String, of package: String) -> Target.Dependency {
+    .product(
+        name: name, package: package, condition: .when(traits: ["Chat", "PlantedBugs", "Testable"]))
+}
+
+let asyncHTTPClient = product("AsyncHTTPClient", of: "async-http-client")
+let argumentParser = product("ArgumentParser", of: "swift-argument-parser")
+let histogram = product("Histogram", of: "hdrhistogram-swift")
+let httpTypes = product("HTTPTypes", of: "swift-http-types")
+let nioHTTPTypes = product("NIOHTTPTypes", of: "swift-nio-extras")
+let nioHTTPTypesHTTP1 = product("NIOHTTPTypesHTTP1", of: "swift-nio-extras")
+let logging = product("Logging", of: "swift-log")
+let nioCore = product("NIOCore", of: "swift-nio")
+let nioEmbedded = product("NIOEmbedded", of: "swift-nio")
+let nioHTTP1 = product("NIOHTTP1", of: "swift-nio")
+let nioPosix = product("NIOPosix", of: "swift-nio")
+let nioTLS = product("NIOTLS", of: "swift-nio")
+let nioSSL = product("NIOSSL", of: "swift-nio-ssl")
+let hummingbird = product("Hummingbird", of: "hummingbird")
+let hummingbirdCore = product("HummingbirdCore", of: "hummingbird")
+let protobuf = product("SwiftProtobuf", of: "swift-protobuf")
+let signals = product("UnixSignals", of: "swift-service-lifecycle")
+let lifecycle = product("ServiceLifecycle", of: "swift-service-lifecycle")
+let yams = product("Yams", of: "Yams")
 
 func library(
     _ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [],
@@ -102,6 +105,10 @@ let package = Package(
         .library(name: "MagpieFuzz", type: .static, targets: ["Fuzz"]),
     ],
     traits: [
+        .default(enabledTraits: ["Chat"]),
+        .trait(
+            name: "Chat",
+            description: "The other packages, which every product but MagpieStore needs."),
         .trait(
             name: "PlantedBugs",
             description: "Bugs that the simulator must catch; never in a product."),

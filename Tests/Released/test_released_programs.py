@@ -169,15 +169,20 @@ def store_example(page: str) -> tuple[str, str]:
     return program, output
 
 
-def test_the_store_of_the_manual_runs_without_nio_or_chat(clone: Path, folder: Path) -> None:
+def test_the_store_of_the_manual_needs_no_other_package(clone: Path, folder: Path) -> None:
     """It has a package of its own, so that the build holds only what MagpieStore needs."""
-    program, output = store_example((clone / "docs/engine/library.md").read_text())
+    page = (clone / "docs/engine/library.md").read_text()
+    program, output = store_example(page)
+    (options,) = re.findall(r'\.package\(url: "[^"]*", branch: "main"(.*)\)\]', page)
     head = subprocess.check_output(["git", "-C", clone, "rev-parse", "HEAD"], text=True).strip()
     package, empty = folder / "store", folder / "empty"
-    write_package(package, clone, f'revision: "{head}"', {"example": program})
+    write_package(package, clone, f'revision: "{head}"{options}', {"example": program})
     empty.mkdir()
     printed = subprocess.check_output(build(package, "example"), cwd=empty, text=True, timeout=120)
     assert printed == output
+    for fetched in ("repositories", "checkouts"):
+        names = [path.name for path in (package / ".build" / fetched).iterdir()]
+        assert [name.split("-")[0] for name in names] == ["magpie"], names
 
     products = package / ".build/debug"
     compiled = {module.stem for module in products.glob("*.build") if any(module.rglob("*.o"))}
