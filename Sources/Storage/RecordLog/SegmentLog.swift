@@ -319,7 +319,7 @@ package final class SegmentLog {
         markedEnd = mark
         ownerEnd = last.end
         writes += 1
-        if writes == Self.writesAfterLoad, pool.isBackground, pool.resumeFilling() {
+        if writes == Self.writesAfterLoad, pool.isBackground, pool.resumeFilling(from: nextID) {
             isEnding = true
         }
         return positions

@@ -36,6 +36,8 @@ final class SegmentPool: Sendable {
         /// A segment has been used up since the start.
         var isBusy: Bool = false
         var fillsSegments = false
+        /// A bulk load has written the segments with lower ids.
+        var loadEnd: UInt64 = 0
         var spares: [Spare] = []
         var failure: DiskError?
     }
@@ -109,19 +111,18 @@ final class SegmentPool: Sendable {
         state.withLock { ($0.isBusy, $0.fillsSegments) = (true, bySmallWrites) }
     }
 
-    /// Has segments filled again after a bulk load, and drops the one that is ready without zeros.
-    /// False if there has been no such load.
-    func resumeFilling() -> Bool {
-        let (isResumed, ready) = state.withLock { state -> (Bool, PreparedSegment?) in
-            guard state.isBusy, !state.fillsSegments else { return (false, nil) }
-            state.fillsSegments = true
-            return (true, state.ready.take())
+    /// Has the segments from `id` on filled again after a bulk load. False if there has been none.
+    ///
+    /// The load's files are not reused, because Linux has cached them in large units.
+    func resumeFilling(from id: UInt64) -> Bool {
+        let isResumed = state.withLock { state in
+            guard state.isBusy, !state.fillsSegments else { return false }
+            (state.fillsSegments, state.loadEnd) = (true, id)
+            return true
         }
-        if let ready {
-            inBackground { [self] in
-                ready.file.close()
-                try? fileSystem.unlink(ready.file.path)
-            }
+        if isResumed {
+            let idle = takeIdleFiles()
+            inBackground { [self] in unlink(idle) }
         }
         return isResumed
     }
@@ -152,7 +153,8 @@ final class SegmentPool: Sendable {
         inBackground { [self] in
             for name in names {
                 if mustWipe, removeIfQuiet(name) { continue }
-                if state.withLock({ $0.spares.count >= recycledMax }) {
+                let id = SegmentName.id(name) ?? 0
+                if state.withLock({ $0.spares.count >= recycledMax || id < $0.loadEnd }) {
                     // A file that stays is taken back by the next recovery.
                     try? fileSystem.unlink("\(directory)/\(name)")
                 } else if !removeIfShort(name) {
@@ -187,16 +189,18 @@ final class SegmentPool: Sendable {
 
     /// Removes the ready segment and the spares, and then those that are still being made.
     func removeIdleFiles() {
-        unlinkIdleFiles()
-        lane?.submit { [self] in unlinkIdleFiles() }
+        unlink(takeIdleFiles())
+        lane?.submit { [self] in unlink(takeIdleFiles()) }
     }
 
-    private func unlinkIdleFiles() {
+    private func takeIdleFiles() -> [String] {
         let (ready, spares) = state.withLock { ($0.ready.take(), exchange(&$0.spares, with: [])) }
         ready?.file.close()
-        for name in spares.map(\.name) + (ready.map { [SegmentName.name($0.id)] } ?? []) {
-            try? fileSystem.unlink("\(directory)/\(name)")
-        }
+        return spares.map(\.name) + (ready.map { [SegmentName.name($0.id)] } ?? [])
+    }
+
+    private func unlink(_ names: [String]) {
+        for name in names { try? fileSystem.unlink("\(directory)/\(name)") }
     }
 
     /// Wipes the files that are kept for reuse: something was erased that they may hold.
