@@ -238,6 +238,8 @@ extension Tree {
         let rate = options.compactionBytesPerSecond
         // Reads go on paying for as long as their merge lasts.
         if rate <= 0 || run.plan.reason == .reads { return .zero }
+        // At most one such merge follows a flush, whereas purges may go on through the whole tree.
+        if run.plan.reason == .deadBytes, !run.plan.isDeep { return .zero }
         let seconds = Double(options.sliceBytes) / Double(rate) * (1 - urgency(of: run))
         return .nanoseconds(Int64(min(seconds, 60) * 1_000_000_000))
     }
