@@ -155,7 +155,21 @@
 
         /// LevelDB does not tell. While it works, its directory has tables that no level lists:
         /// outputs that are being written, or inputs that are being removed.
+        ///
+        /// Inputs that a reader held when their merge ended stay until the next flush. So when such
+        /// files have not changed for half a second, LevelDB is given one.
         var isIdle: Bool {
+            if listsAllTables { return true }
+            let sizes = Meter.files(of: directory).map(\.bytes)
+            let isStuck = (0..<100).allSatisfy { _ in
+                Pause.milliseconds(5)
+                return !listsAllTables && Meter.files(of: directory).map(\.bytes) == sizes
+            }
+            if isStuck { flush() }
+            return false
+        }
+
+        private var listsAllTables: Bool {
             let listed = (0..<Self.levels).reduce(0) { count, level in
                 guard
                     let text = leveldb_property_value(

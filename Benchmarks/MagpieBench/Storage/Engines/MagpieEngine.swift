@@ -139,7 +139,7 @@ final class MagpieEngine: StorageEngine {
     var blockReads: UInt64? { tree.statistics.cache.misses }
 
     /// The tree is quiet once a merge is installed, but another lane removes the merge's inputs.
-    var isIdle: Bool { tree.isQuiet && tree.garbage.obsolete.files == 0 }
+    var isIdle: Bool { tree.isQuiet && tree.statistics.obsolete.files == 0 }
 
     func close() { store.close() }
 }
