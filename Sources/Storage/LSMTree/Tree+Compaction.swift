@@ -172,7 +172,10 @@ extension Tree {
             }
         }
         if picker.readCosts.isEmpty && picker.deadBytes.isEmpty { return }
-        picker.freeBytes = (try? store.fileSystem.freeBytes(store.directory)) ?? 0
+        // A checkpoint or a snapshot may keep the replaced tables, so that nothing is freed at all.
+        let free = (try? store.fileSystem.freeBytes(store.directory)) ?? 0
+        let reserve = UInt64(options.memtableBytes * (1 + options.frozenMemtablesMax))
+        picker.freeBytes = min(free - min(free, reserve), state.withLock { $0.optionalBytesMax })
     }
 
     /// Does on this thread what level 0 is owed, once both lanes have stopped.

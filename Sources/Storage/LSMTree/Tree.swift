@@ -56,6 +56,7 @@ package final class Tree: Sendable {
         var isScrubPlanned = false
         /// Tables that may still be sampled without a cause; nil until sampling begins.
         var spareSamples: Int?
+        var optionalBytesMax: UInt64 = .max
         var onCutDue: CutListener?
 
         var isStopping: Bool { failure != nil || isClosed }
@@ -291,6 +292,11 @@ package final class Tree: Sendable {
             horizon.store(newValue, ordering: .releasing)
             wakeCompaction()
         }
+    }
+
+    /// Has merges that are optional take the disk for one with at most so many bytes free.
+    package func limitOptionalMerges(toFreeBytes bytes: UInt64) {
+        state.withLock { $0.optionalBytesMax = bytes }
     }
 
     /// Asks that what the range `lower ..< upper` (nil: to the end) holds now in tables reach the

@@ -172,6 +172,21 @@ import Testing
         #expect(stage.tree.garbage.deadBytes > 30_000)
     }
 
+    @Test("freeing tables that a snapshot holds stops before the disk is full")
+    func pinned() throws {
+        fill()
+        let (bytes, snapshot) = (statistics.tableBytes, stage.tree.snapshot())
+        stage.files.setCapacity(bytes + 4 * 160_000 + 250_000)
+        stage.flush { batch in
+            for start in stride(from: 0, to: 5_000, by: 500) {
+                batch.deleteRange(space, from: key(start), to: key(start + 150))
+            }
+        }
+        #expect(statistics.counters.merges > 0 && stage.tree.garbage.deadBytes > 0)
+        #expect(try stage.files.freeBytes(Harness.directory) >= 4 * 160_000)
+        withExtendedLifetime(snapshot) {}
+    }
+
     @Test("a sample tells overwritten rows, which the tables' properties cannot")
     func sampled() throws {
         let stage = try TreeStage(seed: 2, Harness.manualOptions)

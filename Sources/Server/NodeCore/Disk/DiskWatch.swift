@@ -140,6 +140,7 @@ package final class DiskWatch: @unchecked Sendable {
         guard var report = try? reading() else { return }
         let step = policy.take(DiskPolicy.Reading(report))
         report.room = policy.room
+        store.tree.limitOptionalMerges(toFreeBytes: policy.roomForFiles(DiskPolicy.Reading(report)))
         do throws(DiskError) {
             switch step {
             case .keep: break
