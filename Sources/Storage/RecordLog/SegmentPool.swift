@@ -111,20 +111,15 @@ final class SegmentPool: Sendable {
         state.withLock { ($0.isBusy, $0.fillsSegments) = (true, bySmallWrites) }
     }
 
-    /// Has the segments from `id` on filled again after a bulk load. False if there has been none.
+    /// Has the segments from `id` on filled again after a bulk load. False if nothing changes.
     ///
     /// The load's files are not reused, because Linux has cached them in large units.
     func resumeFilling(from id: UInt64) -> Bool {
-        let isResumed = state.withLock { state in
-            guard state.isBusy, !state.fillsSegments else { return false }
-            (state.fillsSegments, state.loadEnd) = (true, id)
-            return true
-        }
-        if isResumed {
-            let idle = takeIdleFiles()
-            inBackground { [self] in unlink(idle) }
-        }
-        return isResumed
+        guard state.withLock({ $0.isBusy && !$0.fillsSegments }), hasRoom else { return false }
+        state.withLock { ($0.fillsSegments, $0.loadEnd) = (true, id) }
+        let idle = takeIdleFiles()
+        inBackground { [self] in unlink(idle) }
+        return true
     }
 
     /// Starts to make the segment `id` in the background.
@@ -153,8 +148,8 @@ final class SegmentPool: Sendable {
         inBackground { [self] in
             for name in names {
                 if mustWipe, removeIfQuiet(name) { continue }
-                let id = SegmentName.id(name) ?? 0
-                if state.withLock({ $0.spares.count >= recycledMax || id < $0.loadEnd }) {
+                let isOfLoad = SegmentName.id(name) ?? 0 < state.withLock { $0.loadEnd }
+                if state.withLock({ $0.spares.count >= recycledMax }) || (isOfLoad && hasRoom) {
                     // A file that stays is taken back by the next recovery.
                     try? fileSystem.unlink("\(directory)/\(name)")
                 } else if !removeIfShort(name) {
@@ -164,12 +159,14 @@ final class SegmentPool: Sendable {
         }
     }
 
-    /// Durably removes an erased segment of a quiet log, since wiping is as much work as filling.
     /// On a nearly full disk the log keeps its files, because it might not get the room back.
+    private var hasRoom: Bool {
+        ((try? fileSystem.freeBytes(directory)) ?? 0) / UInt64(segmentBytes) >= Self.freeSegmentsMin
+    }
+
+    /// Durably removes an erased segment of a quiet log, since wiping is as much work as filling.
     private func removeIfQuiet(_ name: String) -> Bool {
-        guard !state.withLock({ $0.isBusy }),
-            let free = try? fileSystem.freeBytes(directory),
-            free / UInt64(segmentBytes) >= Self.freeSegmentsMin,
+        guard !state.withLock({ $0.isBusy }), hasRoom,
             (try? fileSystem.unlink("\(directory)/\(name)")) != nil
         else { return false }
         do { try fileSystem.syncDirectory(directory) } catch {

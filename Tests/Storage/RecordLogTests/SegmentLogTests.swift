@@ -68,8 +68,10 @@ import Testing
         #expect(bytesBetweenSyncs(of: 3) == [256 << 10, 256 << 10])
     }
 
-    @Test("A bulk load writes no zeros, and the small writes after it soon get a filled segment")
-    func bulkLoad() throws {
+    @Test(
+        "A bulk load writes no zeros, and later small writes get a filled segment if there is room",
+        arguments: [true, false])
+    func bulkLoad(hasRoom: Bool) throws {
         let (disk, scheduler) = (SimulatedFileSystem(), SimulatedScheduler(seed: 1))
         let events = Recorded<DiskEvent>()
         disk.onOperation { events.add($0) }
@@ -88,7 +90,12 @@ import Testing
         for _ in 0..<21 { try append(100_000) }
         #expect(written(to: "") < 2_200_000)
         let loaded = log.end.segment
+        if !hasRoom { disk.setCapacity(8 << 20) }
         for _ in 0..<1_030 { try append(8) }
+        guard hasRoom else {
+            #expect(log.end.segment == loaded && !events.all.contains { $0.operation == .unlink })
+            return
+        }
         #expect(log.end.segment > loaded)
         #expect(written(to: SegmentName.name(log.end.segment)) >= 512 << 10)
     }
