@@ -31,6 +31,13 @@ import Testing
         #expect(file.prefetched.reduce(0) { $0 + $1.count } <= file.bytes.count)
     }
 
+    @Test("blocks that a scan passes by are not asked for")
+    func passedBlocks() throws {
+        rows.passedSequence = 1
+        try rows.seekToFirst()
+        #expect(!rows.isValid && file.prefetched.isEmpty)
+    }
+
     @Test("seeks that are followed by a few steps ask for nothing")
     func shortScans() throws {
         for row in stride(from: 0, to: 250, by: 10) {

@@ -220,8 +220,7 @@ package final class TableIterator {
     private func showFirstOfNextBlock() throws(TableError) {
         while true {
             while entry + 1 < indexRows {
-                step(to: entry + 1)
-                if try enterBlock() { return showRow(0) }
+                if try enterNeighbour(entry + 1) { return showRow(0) }
             }
             guard partition + 1 < reader.root.rowCount else { return }
             try enterPartition(partition + 1)
@@ -232,8 +231,7 @@ package final class TableIterator {
     private func showLastOfPreviousBlock() throws(TableError) {
         while true {
             while entry > 0 {
-                step(to: entry - 1)
-                if try enterBlock() { return showRow(rowCount - 1) }
+                if try enterNeighbour(entry - 1) { return showRow(rowCount - 1) }
             }
             guard partition > 0 else { return }
             try enterPartition(partition - 1)
@@ -280,12 +278,16 @@ package final class TableIterator {
         entry = number
     }
 
-    /// Goes on to a neighbouring entry of the index.
-    private func step(to number: Int) {
-        if let index {
-            readAhead.step(to: index.handle(number), isForward: number > entry, in: reader)
-        }
+    /// Enters the block of a neighbouring entry; false when it is passed by.
+    private func enterNeighbour(_ number: Int) throws(TableError) -> Bool {
+        let isForward = number > entry
         setEntry(number)
+        guard try enterBlock(), let index else {
+            readAhead = ReadAhead()
+            return false
+        }
+        readAhead.step(to: index.handle(number), isForward: isForward, in: reader)
+        return true
     }
 
     /// Enters the block of `entry`; false when it is passed by.
