@@ -16,6 +16,8 @@ import Synchronization
 extension Tree {
     /// How long room, or a free descriptor, is waited for before the next try.
     static let shortageRetry: Duration = .seconds(1)
+    /// A closing tree merges at most so many bytes, which takes a few seconds.
+    private static let closingBytesMax: UInt64 = 256 << 20
 
     /// Has the compaction lane look for work.
     func wakeCompaction() {
@@ -181,11 +183,13 @@ extension Tree {
     /// Does on this thread what level 0 is owed, once both lanes have stopped.
     func finishLevelZero() {
         compactor.discard()
+        var left = Self.closingBytesMax
         while !isStopping {
             let (view, picker) = picking(horizon: expiryHorizon)
-            guard view.frozen.isEmpty, let plan = picker.owed(view.keyspaces.map(\.shape)) else {
-                return
-            }
+            guard view.frozen.isEmpty,
+                let plan = picker.owed(view.keyspaces.map(\.shape), bytesMax: left)
+            else { return }
+            left -= plan.bytes
             let run = begin(plan, view.keyspaces[plan.keyspace])
             // After an error the tree is as before, and the next start will meet the cause again.
             guard let result = try? run.step(bytes: .max, pause: {}) else { return }

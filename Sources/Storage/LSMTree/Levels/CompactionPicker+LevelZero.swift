@@ -35,14 +35,12 @@ extension CompactionPicker {
 
     /// What a tree does before it closes, so that a program which runs only briefly pays for its
     /// tables: a merge of level 0 with itself, or one that earlier runs have left undone.
-    func owed(_ shapes: [LevelShape]) -> CompactionPlan? {
+    func owed(_ shapes: [LevelShape], bytesMax: UInt64) -> CompactionPlan? {
         let levels = CompactionLevels(shapes, options, quarantined)
         for (keyspace, shape) in shapes.enumerated() where zeroScore(shape) >= 1 {
             guard let plan = emptying(keyspace, levels) else { continue }
             let isOverdue = shape.levelZeroRuns >= options.levelZeroTables + 2
-            if plan.outputLevel == 0 || (isOverdue && plan.bytes <= 4 * options.levelBaseBytes) {
-                return plan
-            }
+            if plan.outputLevel == 0 || isOverdue, plan.bytes <= bytesMax { return plan }
         }
         return nil
     }
