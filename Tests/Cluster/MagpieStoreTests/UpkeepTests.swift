@@ -116,6 +116,10 @@ import Testing
         try store.put([0], value: [1])
         #expect(try store.get([0]) == [1])
         #expect(code(saying: table) { try store.compact() } == .damaged)
+        #expect(code(saying: table) { try store.compact(from: [9]) } == .damaged)
+        if isMissing {
+            #expect(code(saying: "missing") { try store.checkpoint(to: "/copy") } == .damaged)
+        }
     }
 
     @Test("Verify and the scrub find damage that no read has met", arguments: [false, true])

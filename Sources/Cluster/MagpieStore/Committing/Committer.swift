@@ -43,7 +43,8 @@ package final class Committer: Sendable {
     let turn: Mutex<Void> = Mutex(())
     /// Here the writes of tasks wait for admission, and their conditions are read.
     let admissionLane: any Lane
-    /// Here the transactions of tasks run, so that a slow one holds up no other write.
+    /// Here the transactions of tasks run. A slow one holds up other writes only in its second run,
+    /// and only once one of them touches a key that it has reserved.
     let transactionLane: any Lane
     private let scheduler: ThreadScheduler = ThreadScheduler()
     private let store: ShardStore
@@ -171,9 +172,8 @@ package final class Committer: Sendable {
         tree.requestCompaction(.store, lower: range.lower, upper: range.upper)
         try tree.waitForRequests(checking: checkTree)
         try ask { answer in tree.afterRemovals { answer(()) } }
-        if tree.isCorrupt(range.lower, range.upper), let table = tree.statistics.quarantined.first {
-            throw StoreError(table.corruption)
-        }
+        // A damaged table outside the range can also keep the deletes from going down.
+        if let table = tree.statistics.quarantined.first { throw StoreError(table.corruption) }
     }
 
     /// Makes a tree in `directory` with all rows that are visible now.

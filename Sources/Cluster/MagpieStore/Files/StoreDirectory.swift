@@ -78,6 +78,9 @@ struct StoreDirectory: Sendable {
                 guard let disk = DiskError.behind(error), disk.operation == "link",
                     !disk.isWaitedOut
                 else { throw error }
+                if disk.reason == .notFound {
+                    throw StoreError(.damaged, "a table of \(path) is missing: \(disk)")
+                }
                 throw StoreError(
                     .system,
                     "\(target) must be on the file system of \(path), which must have hard "
