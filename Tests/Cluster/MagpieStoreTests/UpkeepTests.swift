@@ -136,6 +136,19 @@ import Testing
         #expect(try store.statistics().damagedTables == 1)
     }
 
+    @Test("A store that is dropped after an async call can be opened again at once")
+    func droppedAfterAsync() async throws {
+        func use(round: Int) async throws {
+            let store = try Store.tiny(disk)
+            if round % 2 == 0 {
+                try await store.async.verify()
+            } else {
+                _ = try await store.async.transaction { _ in try store.get([1]) }
+            }
+        }
+        for round in 0..<100 { try await use(round: round) }
+    }
+
     @Test("Only the default mode creates a store", arguments: [Store.Mode.existing, .readOnly])
     func missingStore(mode: Store.Mode) throws {
         #expect(

@@ -1,14 +1,18 @@
 /// Between `async` code and long work that reads best as blocking calls, such as a backup.
 package enum Blocking {
-    /// Runs `body` on a thread of its own.
+    /// Runs `body` on a thread of its own, which has let go of it when this returns.
     package static func run<Value: Sendable>(
         _ body: @escaping @Sendable () throws -> Value
     ) async throws -> Value {
         let lane = ThreadScheduler().lane("blocking")
         return try await withCheckedThrowingContinuation { continuation in
             lane.submit {
-                continuation.resume(with: Result(catching: body))
-                lane.stop()
+                let result = Result(catching: body)
+                // A job that is submitted from within starts after this one has been released.
+                lane.submit {
+                    continuation.resume(with: result)
+                    lane.stop()
+                }
             }
         }
     }

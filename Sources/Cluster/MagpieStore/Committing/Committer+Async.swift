@@ -18,17 +18,27 @@ extension Committer {
         private let isCancelled: Atomic<Bool> = Atomic(false)
 
         func run(_ queue: CommitQueue) {
-            guard let waiting = waiting.withLock({ $0.take() }) else { return }
-            do {
-                let staged = try waiting.work {
-                    if isCancelled.load(ordering: .relaxed) { throw CancellationError() }
-                }
-                queue.notify(at: staged.ticket) { [task = waiting.task, result = staged.result] in
+            guard let (task, outcome) = work() else { return }
+            switch outcome {
+            case .success(let staged):
+                queue.notify(at: staged.ticket) { [result = staged.result] in
                     task.resume(with: $0.map { .failure($0) } ?? result)
                 }
-            } catch {
-                waiting.task.resume(throwing: error)
+            case .failure(let error): task.resume(throwing: error)
             }
+        }
+
+        /// The closure may hold the store, so it is gone before the task goes on.
+        private func work() -> (
+            CheckedContinuation<Value, any Error>, Result<Staged<Value>, any Error>
+        )? {
+            guard let waiting = waiting.withLock({ $0.take() }) else { return nil }
+            let outcome = Result {
+                try waiting.work {
+                    if isCancelled.load(ordering: .relaxed) { throw CancellationError() }
+                }
+            }
+            return (waiting.task, outcome)
         }
 
         func cancel() {
