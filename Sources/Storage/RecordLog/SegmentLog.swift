@@ -319,7 +319,7 @@ package final class SegmentLog {
         markedEnd = mark
         ownerEnd = last.end
         writes += 1
-        if writes == Self.writesAfterLoad, pool.isBackground, pool.resumeFilling(from: nextID) {
+        if writes == Self.writesAfterLoad, pool.isBackground, pool.resumeFilling() {
             isEnding = true
         }
         return positions
@@ -377,8 +377,19 @@ package final class SegmentLog {
 
     private func writeScratch() throws(LogError) {
         if scratch.isEmpty { return }
-        do {
-            try last.file.write(scratch, at: last.end)
+        // A bulk load stands in for the zeros, so it must write in pieces of their size.
+        let isLoad = scratch.count > Self.smallWriteBytes && !pool.fillsSegments
+        let piece = isLoad ? SegmentPool.fillBytes : scratch.count
+        do throws(DiskError) {
+            for start in stride(from: 0, to: scratch.count, by: piece) {
+                try scratch.withUnsafeBytes { bytes in
+                    Result { () throws(DiskError) in
+                        try last.file.write(
+                            UnsafeRawBufferPointer(rebasing: bytes[start...].prefix(piece)),
+                            at: last.end + UInt64(start))
+                    }
+                }.get()
+            }
         } catch {
             if error.reason != .noSpace { isDead = true }
             throw .disk(error)

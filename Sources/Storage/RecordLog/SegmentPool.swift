@@ -36,15 +36,13 @@ final class SegmentPool: Sendable {
         /// A segment has been used up since the start.
         var isBusy: Bool = false
         var fillsSegments = false
-        /// A bulk load has written the segments with lower ids.
-        var loadEnd: UInt64 = 0
         var spares: [Spare] = []
         var failure: DiskError?
     }
 
     /// Linux caches a file in units as large as the writes that filled it, and each small append
     /// and sync then works through a whole unit.
-    private static let fillBytes = 16 << 10
+    static let fillBytes: Int = 16 << 10
     /// The log's syncs wait behind unsynced zeros, so there are never more than these.
     private static let unsyncedBytesMax = 256 << 10
     /// Wiped of a reused file in any case: the block where its new header goes.
@@ -111,15 +109,22 @@ final class SegmentPool: Sendable {
         state.withLock { ($0.isBusy, $0.fillsSegments) = (true, bySmallWrites) }
     }
 
-    /// Has the segments from `id` on filled again after a bulk load. False if nothing changes.
-    ///
-    /// The load's files are not reused, because Linux has cached them in large units.
-    func resumeFilling(from id: UInt64) -> Bool {
-        guard state.withLock({ $0.isBusy && !$0.fillsSegments }), hasRoom else { return false }
-        state.withLock { ($0.fillsSegments, $0.loadEnd) = (true, id) }
-        let idle = takeIdleFiles()
-        inBackground { [self] in unlink(idle) }
-        return true
+    /// True while new segments get zeros.
+    var fillsSegments: Bool { state.withLock { $0.fillsSegments } }
+
+    /// Has segments filled again after a bulk load. False if there has been none.
+    func resumeFilling() -> Bool {
+        state.withLock { state in
+            guard state.isBusy, !state.fillsSegments else { return false }
+            state.fillsSegments = true
+            if let ready = state.ready.take() {
+                // It may never have been written, so it is reused last, and wiped then.
+                ready.file.close()
+                state.spares.insert(
+                    Spare(name: SegmentName.name(ready.id), content: .erased), at: 0)
+            }
+            return true
+        }
     }
 
     /// Starts to make the segment `id` in the background.
@@ -148,8 +153,7 @@ final class SegmentPool: Sendable {
         inBackground { [self] in
             for name in names {
                 if mustWipe, removeIfQuiet(name) { continue }
-                let isOfLoad = SegmentName.id(name) ?? 0 < state.withLock { $0.loadEnd }
-                if state.withLock({ $0.spares.count >= recycledMax }) || (isOfLoad && hasRoom) {
+                if state.withLock({ $0.spares.count >= recycledMax }) {
                     // A file that stays is taken back by the next recovery.
                     try? fileSystem.unlink("\(directory)/\(name)")
                 } else if !removeIfShort(name) {
@@ -159,14 +163,12 @@ final class SegmentPool: Sendable {
         }
     }
 
-    /// On a nearly full disk the log keeps its files, because it might not get the room back.
-    private var hasRoom: Bool {
-        ((try? fileSystem.freeBytes(directory)) ?? 0) / UInt64(segmentBytes) >= Self.freeSegmentsMin
-    }
-
     /// Durably removes an erased segment of a quiet log, since wiping is as much work as filling.
+    /// On a nearly full disk the log keeps its files, because it might not get the room back.
     private func removeIfQuiet(_ name: String) -> Bool {
-        guard !state.withLock({ $0.isBusy }), hasRoom,
+        guard !state.withLock({ $0.isBusy }),
+            let free = try? fileSystem.freeBytes(directory),
+            free / UInt64(segmentBytes) >= Self.freeSegmentsMin,
             (try? fileSystem.unlink("\(directory)/\(name)")) != nil
         else { return false }
         do { try fileSystem.syncDirectory(directory) } catch {
@@ -186,18 +188,16 @@ final class SegmentPool: Sendable {
 
     /// Removes the ready segment and the spares, and then those that are still being made.
     func removeIdleFiles() {
-        unlink(takeIdleFiles())
-        lane?.submit { [self] in unlink(takeIdleFiles()) }
+        unlinkIdleFiles()
+        lane?.submit { [self] in unlinkIdleFiles() }
     }
 
-    private func takeIdleFiles() -> [String] {
+    private func unlinkIdleFiles() {
         let (ready, spares) = state.withLock { ($0.ready.take(), exchange(&$0.spares, with: [])) }
         ready?.file.close()
-        return spares.map(\.name) + (ready.map { [SegmentName.name($0.id)] } ?? [])
-    }
-
-    private func unlink(_ names: [String]) {
-        for name in names { try? fileSystem.unlink("\(directory)/\(name)") }
+        for name in spares.map(\.name) + (ready.map { [SegmentName.name($0.id)] } ?? []) {
+            try? fileSystem.unlink("\(directory)/\(name)")
+        }
     }
 
     /// Wipes the files that are kept for reuse: something was erased that they may hold.

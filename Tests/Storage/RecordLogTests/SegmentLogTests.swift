@@ -68,10 +68,8 @@ import Testing
         #expect(bytesBetweenSyncs(of: 3) == [256 << 10, 256 << 10])
     }
 
-    @Test(
-        "A bulk load writes no zeros, and later small writes get a filled segment if there is room",
-        arguments: [true, false])
-    func bulkLoad(hasRoom: Bool) throws {
+    @Test("A bulk load writes no zeros, and the small writes after it soon get a filled segment")
+    func bulkLoad() throws {
         let (disk, scheduler) = (SimulatedFileSystem(), SimulatedScheduler(seed: 1))
         let events = Recorded<DiskEvent>()
         disk.onOperation { events.add($0) }
@@ -90,14 +88,11 @@ import Testing
         for _ in 0..<21 { try append(100_000) }
         #expect(written(to: "") < 2_200_000)
         let loaded = log.end.segment
-        if !hasRoom { disk.setCapacity(8 << 20) }
+        #expect(events.all.allSatisfy { $0.operation != .write || $0.bytes <= 16 << 10 })
         for _ in 0..<1_030 { try append(8) }
-        guard hasRoom else {
-            #expect(log.end.segment == loaded && !events.all.contains { $0.operation == .unlink })
-            return
-        }
+        #expect(!events.all.contains { $0.operation == .unlink })
         #expect(log.end.segment > loaded)
-        #expect(written(to: SegmentName.name(log.end.segment)) >= 512 << 10)
+        #expect(written(to: "") > 2_100_000 + (512 << 10))
     }
 
     @Test("Positions from append and from recovery read the same records")
