@@ -39,7 +39,7 @@ extension Tree {
         var due = all.filter { suspect, _ in
             let (last, bytes) = (suspect.table.sample.withLock { $0 }, suspect.table.metadata.bytes)
             let growth = suspect.suspicion - min(suspect.suspicion, last.suspicion)
-            return growth >= max(1, bytes / 16) && last.dead.weight + growth >= bytes / 8
+            return growth >= max(1, bytes / 32) && last.dead.weight + growth >= bytes / 12
         }
         if due.isEmpty {
             func age(_ suspect: GarbageEstimate.Suspect) -> (SequenceNumber, UInt64) {

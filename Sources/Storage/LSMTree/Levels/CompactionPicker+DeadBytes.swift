@@ -2,7 +2,7 @@ import SortedTable
 
 extension CompactionPicker {
     /// A merge may read so many bytes for each that it frees.
-    private static let readPerFreed: UInt64 = 6
+    private static let readPerFreed: UInt64 = 10
 
     /// Frees the dead bytes of the table that has the most, of those that have too many.
     ///

@@ -12,10 +12,10 @@ struct DeadBytes: Equatable, Sendable {
 
     /// Whoever deletes expects the space back. Rows that are overwritten mostly will be again, and
     /// freeing them as early would multiply the writes, so they weigh less.
-    var weight: UInt64 { deleted + overwritten * 2 / 5 }
+    var weight: UInt64 { deleted + overwritten / 4 }
 
-    /// True once a fifth of a table of `bytes` is deleted, or half of it overwritten.
-    func isDue(in bytes: UInt64) -> Bool { weight * 5 >= bytes }
+    /// True once an eighth of a table of `bytes` is deleted, or half of it overwritten.
+    func isDue(in bytes: UInt64) -> Bool { weight * 8 >= bytes }
 }
 
 /// The dead bytes of a table, found by looking some of its rows up in the younger tables.
