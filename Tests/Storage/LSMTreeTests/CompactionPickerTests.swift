@@ -68,6 +68,24 @@ import Testing
         #expect(try #require(pick(large)).outputLevel == 4)
     }
 
+    @Test("a few rows do not set off the merge of three large tables")
+    func tiny() throws {
+        var options = options
+        options.levelBaseBytes = 1 << 30
+        func pick(_ sizes: [UInt64]) -> CompactionPlan? {
+            let zero = sizes.enumerated().map { place, bytes in
+                table(UInt64(place + 1), 0, 9, bytes: bytes, sequence: UInt64(100 - place))
+            }
+            return CompactionPicker(options: options, horizon: 0)
+                .pick([shape([0: zero])], requests: [])
+        }
+        let large = [UInt64](repeating: 1_000_000, count: 3)
+        #expect(pick([100] + large) == nil)
+        let joined = try #require(pick([100, 100] + large))
+        #expect(joined.outputLevel == 0 && joined.inputs.map(\.fileID) == [1, 2])
+        #expect(pick([5_000] + large)?.outputLevel == 6)
+    }
+
     @Test("the level furthest over its target gives the table that drags the least along")
     func size() throws {
         let plan = try #require(

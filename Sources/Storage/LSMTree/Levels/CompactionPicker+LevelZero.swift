@@ -4,9 +4,10 @@ import SortedTable
 // that it overlaps, so a tree that is flushed long before its memtable is full would write its base
 // level again for a handful of rows. While level 0 is small, it is merged with itself instead.
 extension CompactionPicker {
-    /// How due level 0 is; from 1 on it is.
+    /// How due level 0 is; from 1 on it is. One tiny table does not count, so that a few rows do
+    /// not set off the merge of several full memtables.
     func zeroScore(_ shape: LevelShape) -> Double {
-        let count = shape.levels[0].count
+        let count = shape.levels[0].count - min(1, shape.tinyTables)
         let tables = Double(count) / Double(options.levelZeroTables)
         let bytes = Double(shape.bytes(0)) / Double(max(1, options.levelBaseBytes))
         return count > 1 ? max(tables, bytes) : tables
@@ -59,18 +60,24 @@ extension CompactionPicker {
     /// The plan that leaves fewer tables in a level 0 that is due.
     private func emptying(_ keyspace: Int, _ levels: CompactionLevels) -> CompactionPlan? {
         let shape = levels.shapes[keyspace]
-        guard isSmall(shape, base: levels.targets[keyspace].base) else {
+        let zero = shape.levels[0]
+        let count: Int
+        if shape.tinyTables > 1, !zero.contains(where: isQuarantined) {
+            count = shape.tinyTables
+        } else if isSmall(shape, base: levels.targets[keyspace].base) {
+            count = zero.count - options.levelZeroTables + 2
+        } else {
             return sinking(keyspace, shape) ?? down(keyspace, .levelZero, 0, movable(shape), levels)
         }
         return CompactionPlan(
             keyspace: keyspace, work: .merge, reason: .levelZero, inputLevel: 0, outputLevel: 0,
-            inputs: joined(shape.levels[0]), outputs: [], tableBytes: levels.tableBytes)
+            inputs: joined(zero, atLeast: count), outputs: [], tableBytes: levels.tableBytes)
     }
 
-    /// The newest tables, as many as leave level 0 not due and each older table larger than all
-    /// before it. So a large table is rewritten only when it has doubled.
-    private func joined(_ zero: [TableMetadata]) -> [TableMetadata] {
-        var count = zero.count - options.levelZeroTables + 2
+    /// The newest tables, as many as leave each older table larger than all before it. So a large
+    /// table is rewritten only when it has doubled.
+    private func joined(_ zero: [TableMetadata], atLeast least: Int) -> [TableMetadata] {
+        var count = least
         for place in zero.indices.dropFirst(count) where zero[place].bytes <= zero[..<place].bytes {
             count = place + 1
         }

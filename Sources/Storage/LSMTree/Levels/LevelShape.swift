@@ -9,8 +9,10 @@ struct LevelShape: Sendable, Equatable {
     private(set) var levels: [[TableMetadata]]
     private var sizes: [UInt64]
     /// Sorted runs in level 0: a key is in at most one of the tables that an ingest brought, and
-    /// those share their highest sequence, which no two flushed tables do.
+    /// those share their highest sequence, which no two flushed tables do. One tiny table is free.
     private(set) var levelZeroRuns: Int = 0
+    /// How many of the newest tables together are less than a thousandth of level 0.
+    private(set) var tinyTables: Int = 0
 
     static let last = TreeOptions.levelCount - 1
 
@@ -29,7 +31,15 @@ struct LevelShape: Sendable, Equatable {
     mutating func set(_ level: Int, _ tables: [TableMetadata]) {
         sizes[level] = tables.bytes
         levels[level] = tables
-        if level == 0 { levelZeroRuns = Set(tables.map(\.properties.maxSequence)).count }
+        guard level == 0 else { return }
+        var left = sizes[0] / 1_000
+        tinyTables =
+            tables.prefix { table in
+                defer { left -= min(left, table.bytes) }
+                return table.bytes < left
+            }.count
+        levelZeroRuns =
+            Set(tables.dropFirst(min(1, tinyTables)).map(\.properties.maxSequence)).count
     }
 
     /// Bytes of all tables of a level.
