@@ -133,6 +133,7 @@ final class MagpieEngine: StorageEngine {
 
     func compact() throws {
         for keyspace in tree.options.keyspaces { tree.requestCompaction(keyspace.keyspace) }
+        tree.waitForRequests {}
     }
 
     /// Misses of the block cache by any thread; a compaction adds only its index blocks.
