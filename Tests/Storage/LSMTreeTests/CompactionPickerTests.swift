@@ -84,6 +84,9 @@ import Testing
         let joined = try #require(pick([100, 100] + large))
         #expect(joined.outputLevel == 0 && joined.inputs.map(\.fileID) == [1, 2])
         #expect(pick([5_000] + large)?.outputLevel == 6)
+        let ingest = (0..<6).map { table(UInt64($0 + 1), $0, $0, bytes: $0 < 2 ? 100 : 1_000_000) }
+        let picker = CompactionPicker(options: options, horizon: 0)
+        #expect(picker.pick([shape([0: ingest])], requests: [])?.outputLevel == 6)
     }
 
     @Test("the level furthest over its target gives the table that drags the least along")

@@ -62,7 +62,10 @@ extension CompactionPicker {
         let shape = levels.shapes[keyspace]
         let zero = shape.levels[0]
         let count: Int
-        if shape.tinyTables > 1, !zero.contains(where: isQuarantined) {
+        // A tiny table of an ingest would bring all the others along.
+        if shape.tinyTables > 1, !zero.contains(where: isQuarantined),
+            joined(zero, atLeast: shape.tinyTables).bytes < shape.bytes(0) / 100
+        {
             count = shape.tinyTables
         } else if isSmall(shape, base: levels.targets[keyspace].base) {
             count = zero.count - options.levelZeroTables + 2
