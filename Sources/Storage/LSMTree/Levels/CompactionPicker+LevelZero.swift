@@ -61,20 +61,21 @@ extension CompactionPicker {
     private func emptying(_ keyspace: Int, _ levels: CompactionLevels) -> CompactionPlan? {
         let shape = levels.shapes[keyspace]
         let zero = shape.levels[0]
-        let count: Int
-        // A tiny table of an ingest would bring all the others along.
-        if shape.tinyTables > 1, !zero.contains(where: isQuarantined),
-            joined(zero, atLeast: shape.tinyTables).bytes < shape.bytes(0) / 100
+        let tiny = Array(zero[..<shape.tinyTables])
+        let inputs: [TableMetadata]
+        // A tiny table of an ingest shares its sequence with the large ones, so it stays.
+        if tiny.count > 1, !zero.contains(where: isQuarantined),
+            tiny.allSatisfy({ $0.properties.minSequence > zero[tiny.count].properties.maxSequence })
         {
-            count = shape.tinyTables
+            inputs = tiny
         } else if isSmall(shape, base: levels.targets[keyspace].base) {
-            count = zero.count - options.levelZeroTables + 2
+            inputs = joined(zero, atLeast: zero.count - options.levelZeroTables + 2)
         } else {
             return sinking(keyspace, shape) ?? down(keyspace, .levelZero, 0, movable(shape), levels)
         }
         return CompactionPlan(
             keyspace: keyspace, work: .merge, reason: .levelZero, inputLevel: 0, outputLevel: 0,
-            inputs: joined(zero, atLeast: count), outputs: [], tableBytes: levels.tableBytes)
+            inputs: inputs, outputs: [], tableBytes: levels.tableBytes)
     }
 
     /// The newest tables, as many as leave each older table larger than all before it. So a large
