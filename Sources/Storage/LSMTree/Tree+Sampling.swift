@@ -25,9 +25,12 @@ extension Tree {
         let hidden = zip(view.active.parts, view.keyspaces).reduce(0.0) { sum, keyspace in
             let (part, shape) = (keyspace.0, keyspace.1.shape)
             let rows = shape.levels.joined().reduce(1) { $0 + $1.properties.rows }
-            return sum + min(1, Double(part.rows) / Double(rows)) * Double(shape.bytes)
+            // Rows beyond those of the tables hide rows of the memtable, which the log still holds.
+            let share = Double(part.rows) / Double(rows)
+            let isLarge = shape.bytes >= options.memtableBytes / 2
+            return sum + (isLarge ? share : min(1, share)) * Double(shape.bytes)
         }
-        return hidden >= Double(max(options.memtableBytes / 2, 4 * view.active.bytes))
+        return hidden >= Double(max(options.memtableBytes / 2, 2 * view.active.bytes))
     }
 
     /// On the compaction lane: samples some of the tables that are due for it. False if none is.

@@ -212,6 +212,16 @@ import Testing
         #expect(stage.tree.hidesMuch)
     }
 
+    @Test("deletes count although the memtable is nearly as large as the tables")
+    func hidesMuchOfItself() throws {
+        stage.flush { put(0..<170, bytes: 1_000, into: &$0) }
+        var batch = WriteBatch()
+        put(170..<300, bytes: 1_000, into: &batch)
+        for row in 0..<300 where row % 10 != 0 { batch.delete(space, key: key(row)) }
+        stage.write(batch)
+        #expect(stage.tree.hidesMuch)
+    }
+
     // MARK: A queue
 
     private func lookAtHead(times: Int) throws {
