@@ -64,7 +64,8 @@ def test_the_tour_of_the_guide_runs(serve: Serve) -> None:
 
     server = serve()
     chat(server)
-    page = (ROOT / "docs/engine/inspecting.md").read_text()
+    # The later examples show a store of the library.
+    page = (ROOT / "docs/engine/inspecting.md").read_text().split("\n## Commands")[0]
     steps = re.findall(r"^    \$ (.*)\n((?:    (?!\$ ).*\n|\n)*)|^Stop the node", page, re.M)
     assert len(steps) > 8
     environment = os.environ | {"PATH": f"{BINARIES}:{os.environ['PATH']}"}
