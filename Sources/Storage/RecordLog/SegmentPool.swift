@@ -55,6 +55,9 @@ final class SegmentPool: Sendable {
     private let segmentBytes: Int
     private let recycledMax: Int
     private let lane: (any Lane)?
+    /// True when files are made in the background. Comparing `lane` with nil would copy it through
+    /// the runtime, which takes microseconds when a sync has just left the caches cold.
+    let isBackground: Bool
     private let state = Mutex(State())
 
     init(
@@ -66,10 +69,8 @@ final class SegmentPool: Sendable {
         segmentBytes = options.segmentBytes
         recycledMax = options.recycledMax
         self.lane = lane
+        isBackground = lane != nil
     }
-
-    /// True when files are made in the background.
-    var isBackground: Bool { lane != nil }
 
     /// True when a segment is ready or being made.
     var hasNext: Bool { state.withLock { $0.ready != nil || $0.isPreparing } }
