@@ -13,7 +13,7 @@ enum MonitorStep<Value> {
 ///
 /// It is also the lock for state that many threads want at once. Swift's `Mutex` inherits
 /// priorities, so the kernel hands it to each sleeper in turn while the running threads spin.
-// The mutex protects `state`; every access goes through `run`, which holds it.
+// The mutex protects `state`; every access goes through `run` or `change`, which hold it.
 package final class ThreadMonitor<State>: @unchecked Sendable {
     private let mutex: UnsafeMutablePointer<pthread_mutex_t>
     private let condition: UnsafeMutablePointer<pthread_cond_t>
@@ -62,7 +62,10 @@ package final class ThreadMonitor<State>: @unchecked Sendable {
 
     /// Changes the state without waiting.
     package func change<Value>(_ body: (inout State) -> Value) -> Value {
-        run { .leave(body(&$0)) }
+        // Through `run`, a caller in another module would look up the type of a step each time.
+        pthread_mutex_lock(mutex)
+        defer { pthread_mutex_unlock(mutex) }
+        return body(&state)
     }
 
     /// Wakes one thread that waits, if there is one.

@@ -177,7 +177,8 @@ final class CommitQueue: CommandWaiter {
         guard hasTickets.load(ordering: .acquiring), failure == nil else { return }
         applied.pass(commands)
         let passed = applied.passed
-        let due = sleepers.change { sleepers in
+        let due = sleepers.change { sleepers -> [Sleeper] in
+            if sleepers.isEmpty { return [] }
             defer { sleepers.removeAll { $0.ticket <= passed } }
             return sleepers.filter { $0.ticket <= passed }
         }
