@@ -1,6 +1,7 @@
 import BlobStore
 import ChatModel
 import Platform
+import ShardStore
 import Synchronization
 
 /// Frees the space of removed files at the set rate: soon where that is cheap, and everywhere at
@@ -40,12 +41,18 @@ final class Compactor: @unchecked Sendable {
             if !empty.contains(first) { volumes = (empty + volumes)[...] }
         }
         index()
-        let wait = volumes.first.map(compact) ?? Self.pause
-        site.upkeep.submit(after: wait) { [weak self] in self?.run() }
+        let again: @Sendable () -> Void = { [weak self] in self?.run() }
+        guard let wait = volumes.first.map(compact) else {
+            return site.store.ticker.submit(after: Self.pause, on: site.upkeep, again)
+        }
+        site.upkeep.submit(after: wait, again)
     }
 
     /// Has the next step be a purge.
-    func purge() { purgeAtMs = 0 }
+    func purge() {
+        purgeAtMs = 0
+        site.store.ticker.wake()
+    }
 
     /// Nil when there is nothing to look for.
     private var effort: BlobStore.Effort? {

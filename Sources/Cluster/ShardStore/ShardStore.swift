@@ -60,6 +60,9 @@ package final class ShardStore: Sendable {
     package let leadership = Leadership()
     /// How the shards stand here.
     package let reports = SharedReports()
+    /// Times the recurring jobs of the store and of its service. Each write wakes it, and with
+    /// peers it never rests.
+    package let ticker: Ticker
     let files: StoreFiles
     let shards: [ShardPlacement]
     private let options: ShardStoreOptions
@@ -126,6 +129,7 @@ package final class ShardStore: Sendable {
             options.erasableKeyspaces.isEmpty
             ? nil : Bookmark(fileSystem, "\(directory)/\(StoreReader.unpurgedName)")
         self.clock = clock
+        ticker = Ticker(clock: clock, mayRest: cluster.isAlone)
         self.scheduler = scheduler
         self.lanes = lanes
         self.cluster = cluster
@@ -137,10 +141,12 @@ package final class ShardStore: Sendable {
 
     /// Begins: what the log holds above the tables goes through the state machine first.
     ///
-    /// - Parameter firstExport: names the states that other nodes are sent; another one at each
-    ///   start.
+    /// - Parameters:
+    ///   - firstExport: names the states that other nodes are sent; another one at each start.
+    ///   - timer: the lane of the ``ticker``, if the service's jobs must not wait for apply.
     package func start(
-        _ machine: any StateMachine, firstExport: UInt64 = 0, events: Events = Events()
+        _ machine: any StateMachine, firstExport: UInt64 = 0, timer: (any Lane)? = nil,
+        events: Events = Events()
     ) throws {
         let source = SnapshotSource(
             owners: owners, keyspaces: options.tree.keyspaces, clock: clock,
@@ -169,17 +175,19 @@ package final class ShardStore: Sendable {
             for shard in self?.owners.map.all ?? [] { self?.beat(shard) }
             _ = self?.run { _ = apply.cut() }
         }
-        watch.repeatLooks(on: lanes.apply)
+        ticker.start(on: timer ?? lanes.apply)
+        watch.repeatLooks(by: ticker, on: lanes.apply)
         parts.withLock {
             $0 = Parts(
                 source: source, fetcher: fetcher, apply: apply, consensus: consensus, watch: watch)
         }
         applyBox.open { apply.take($0) }
         tree.onCutDue { [weak applyBox] in applyBox?.putCompletion(.look) }
-        consensusBox.open { [consensusBox, lane = lanes.consensus] inputs in
+        consensusBox.open { [consensusBox, ticker, lane = lanes.consensus] inputs in
             consensus.take(inputs)
             if consensus.ordersTick(after: inputs) {
                 lane.submit(after: consensus.tickLength) { consensusBox.putCompletion(.tick) }
+                if consensus.isAtWork { ticker.wake() }
             }
             if consensus.awaitsOwnDisk { consensusBox.expectCompletion() }
         }
@@ -191,8 +199,8 @@ package final class ShardStore: Sendable {
             consensusBox.putCompletion(.peer(event))
         }
         consensusBox.putCompletion(.tick)
-        if !cluster.isAlone { tick(consensusBox, .tick, on: lanes.consensus, every: options.tick) }
-        tick(applyBox, .tick, on: lanes.apply, every: .seconds(1))
+        if !cluster.isAlone { tickConsensus() }
+        tickApply()
     }
 
     private var applyOutlets: ApplyLoop.Outlets {
@@ -214,7 +222,8 @@ package final class ShardStore: Sendable {
             strays: { [consensusBox] strays in
                 if consensusBox.put(.strays(strays)) { return }
                 for stray in strays { stray.waiter.fail(.overloaded) }
-            })
+            },
+            needsTick: { [ticker] in ticker.wake() })
     }
 
     private func consensusOutlets(
@@ -241,12 +250,17 @@ package final class ShardStore: Sendable {
             })
     }
 
-    private func tick<Input: Sendable>(
-        _ box: InputBox<Input>, _ input: Input, on lane: any Lane, every interval: Duration
-    ) {
-        lane.submit(after: interval) { [weak self] in
-            box.putCompletion(input)
-            self?.tick(box, input, on: lane, every: interval)
+    private func tickConsensus() {
+        lanes.consensus.submit(after: options.tick) { [weak self] in
+            self?.consensusBox.putCompletion(.tick)
+            self?.tickConsensus()
+        }
+    }
+
+    private func tickApply() {
+        ticker.submit(after: .seconds(1), on: lanes.apply) { [weak self] in
+            self?.applyBox.putCompletion(.tick)
+            self?.tickApply()
         }
     }
 
@@ -412,6 +426,7 @@ package final class ShardStore: Sendable {
     /// Ends the lanes: what is under way is finished, or answered with an error. What was
     /// acknowledged is in the log.
     package func stop() {
+        ticker.stop()
         cluster.detach()
         if let parts = parts.withLock({ $0 }) {
             parts.source.stop()

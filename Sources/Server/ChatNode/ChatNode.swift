@@ -135,7 +135,7 @@ package final class ChatNode: Sendable {
         participation.readMap()
         settings.read()
         try store.start(
-            parts.machine, firstExport: seams.random.word() >> 8,
+            parts.machine, firstExport: seams.random.word() >> 8, timer: lanes.timer,
             events: events(parts.peerFrames, parts.switchboard.presence))
         parts.switchboard.readKey()
         media.start(scrubBytesPerSecond: UInt64(configuration.scrubBytesPerSecond))
@@ -176,7 +176,10 @@ package final class ChatNode: Sendable {
     /// Starts all work that recurs by itself.
     private func startJobs(_ parts: NodeBuilder) {
         let (switchboard, upkeep, uploads) = (parts.switchboard, parts.upkeep, parts.uploads)
-        every(.seconds(1)) { [live = shards.live] in live.runCompletion { switchboard.tick() } }
+        every(.seconds(1)) { [live = shards.live, load = switchboard.workers.loadMeter] in
+            load.awaitSample()
+            live.runCompletion { switchboard.tick() }
+        }
         every(.seconds(5)) { upkeep.followClock() }
         every(.seconds(5)) { upkeep.markBlobs() }
         every(.seconds(10)) { uploads.dropExpired() }
@@ -195,7 +198,7 @@ package final class ChatNode: Sendable {
     }
 
     private func every(_ interval: Duration, _ job: @escaping @Sendable () -> Void) {
-        shards.later(after: interval) { [weak self] in
+        shards.onTick(after: interval) { [weak self] in
             guard let self, !shards.isStopping else { return }
             job()
             every(interval, job)
@@ -235,6 +238,7 @@ package final class ChatNode: Sendable {
     private func becomeReady() {
         if shards.isStopping { return }
         meters.isCaughtUp.store(true, ordering: .releasing)
+        store.ticker.wake()
         feeds.start()
         startPasses()
         hooks.ready()

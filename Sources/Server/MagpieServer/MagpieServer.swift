@@ -11,6 +11,7 @@ import PeerLink
 import Platform
 import Routing
 import Session
+import ShardStore
 import SlackAPI
 import Synchronization
 
@@ -207,7 +208,7 @@ package struct MagpieServer: Sendable {
         opener.peers?.link.takeJoins { await doorkeeper.take($0, $1, from: $2) }
         let nightly = NightlyBackup(
             node.backups, of: node.configuration, meters: node.meters, configuration.backup, seams,
-            logger, keeper: { [reports = node.reports] in reports.backupKeeper },
+            node.store.ticker, logger, keeper: { [reports = node.reports] in reports.backupKeeper },
             others: { [rules = node.settings.rules] in rules.others })
         let copies = SideCopies(
             places: nightly.places,
@@ -215,7 +216,7 @@ package struct MagpieServer: Sendable {
                 source: node.backups, settings: configuration.backup,
                 directory: node.configuration.directory),
             store: node.store, media: node.media, meters: node.meters, files: seams.fileSystem)
-        SideCopyJob(copies, meters: node.meters, seams, logger).start()
+        SideCopyJob(copies, meters: node.meters, seams, node.store.ticker, logger).start()
         return NodeHost(
             node: node, seams: seams, gateway: gateway, certificate: certificate,
             configuration: configuration, nightly: nightly, copies: copies, bots: bots,

@@ -52,10 +52,13 @@ package final class Migrations: Sendable {
         _ query: @escaping @Sendable (Queries, ClosedRange<Slot>) throws -> Found,
         then next: @escaping @Sendable (Found) -> Void
     ) {
-        shards.later(after: pause) { [shards] in
+        let job: @Sendable () -> Void = { [shards] in
             guard !shards.isStopping, let slots = shards.map.slots(of: shard, kind) else { return }
             guard shards.leads(shard) else { return again(.success(())) }
             shards.onUpkeepLane(.any, unlessRefused(again, next)) { try query($0, slots) }
         }
+        // A follower asks for ever whether it leads.
+        if pause >= .seconds(1) { return shards.onTick(after: pause, job) }
+        shards.later(after: pause, job)
     }
 }

@@ -83,6 +83,8 @@ final class ApplyLoop: @unchecked Sendable {
         var split: @Sendable (ShardMap) -> Void = { _ in }
         /// These commands landed behind the split of their shard.
         var strays: @Sendable ([Proposal]) -> Void = { _ in }
+        /// Something waits for the next ``Input/tick``.
+        var needsTick: @Sendable () -> Void = {}
     }
 
     private let files: StoreFiles
@@ -162,6 +164,9 @@ final class ApplyLoop: @unchecked Sendable {
             }
         }
         machine.endTurn()
+        if isPurgeWanted || isCutWanted || !flushes.isEmpty || files.isCutNear {
+            outlets.needsTick()
+        }
         countWork()
     }
 

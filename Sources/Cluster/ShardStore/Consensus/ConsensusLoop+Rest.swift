@@ -26,8 +26,11 @@ extension ConsensusLoop {
         return rest.isTickOrdered
     }
 
+    /// True while something is written, or has just been. Reads do not count.
+    var isAtWork: Bool { tickCount < rest.settledTick || replicator.isWriting }
+
     private var isIdle: Bool {
-        tickCount >= rest.settledTick && !replicator.isWriting && !router.isHolding
+        !isAtWork && !router.isHolding
             && reads.waiting.isEmpty && forwarding.parked.isEmpty
             && pending.values.allSatisfy(\.isEmpty) && watch.isDiskSound
             && replicator.groupIDs.allSatisfy(replicator.isLeading)

@@ -29,16 +29,16 @@ final class FileWatch: Sendable {
         self.flush = flush
     }
 
-    /// Looks every few seconds, until the lane stops.
-    func repeatLooks(on lane: any Lane, count: Int = 1) {
-        lane.submit(after: Self.interval) { [weak self] in
+    /// Looks every few seconds, until the ticker stops.
+    func repeatLooks(by ticker: Ticker, on lane: any Lane, count: Int = 1) {
+        ticker.submit(after: Self.interval, on: lane) { [weak self] in
             guard let self else { return }
             look()
             if count % Self.looksPerRetry == 0 {
                 warnings.withLock { $0 = [] }
                 TreeRescue(files.tree, notice: notice).retryUnreadableTables()
             }
-            repeatLooks(on: lane, count: count + 1)
+            repeatLooks(by: ticker, on: lane, count: count + 1)
         }
     }
 

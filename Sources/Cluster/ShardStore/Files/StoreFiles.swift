@@ -270,6 +270,9 @@ final class StoreFiles: @unchecked Sendable {
         return cut()
     }
 
+    /// True while a cut is only seconds away, since the memtable hides much of the tables.
+    var isCutNear: Bool { hidingSinceMs != nil }
+
     /// Has a cut come soon if the memtable hides much of the tables. Call it on a timer.
     func noteHiddenRows(nowMs: UInt64) {
         if hidingSinceMs == nil, tree.hidesMuch { hidingSinceMs = nowMs }

@@ -129,7 +129,7 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
 
     // MARK: Time
 
-    /// Each second.
+    /// Each second, or less often while the node is idle.
     func tick() {
         // A busy event loop drops events.
         dismissSignedOut(
@@ -137,6 +137,7 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
         for user in secondFactors.next(tree.snapshot(), online: onlineUsers) {
             hub.publish(SharedEvent(.closed(.tokenExpired)), to: user)
         }
+        if secondFactors.isUnderWay { store.ticker.wake() }
         flow.tick()
         reviews.tick()
         presence.tick()

@@ -67,6 +67,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
     // MARK: This node's sockets
 
     func attach(_ endpoint: SessionEndpoint, for user: UserID) {
+        store.ticker.wake()
         leases.open(endpoint, for: user)
         note(.active, of: endpoint)
     }
@@ -213,10 +214,13 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
             case .active, .away:
                 let change = presence.refresh(
                     note.user, lease, isActive: note.what == .active, at: moment)
-                if let change { changes.append(change) }
+                guard let change else { continue }
+                changes.append(change)
             case .left, .lost:
                 presence.disconnect(note.user, lease, isClean: note.what == .left, at: moment)
             }
+            // A lease that has begun or was cut short may end before the ticker's rest does.
+            store.ticker.wake()
         }
         if !changes.isEmpty { announce(changes) {} }
     }
@@ -247,9 +251,10 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
 
     // MARK: Time
 
-    /// The switchboard calls this each second.
+    /// The switchboard calls this at each tick.
     func tick() {
         expiry.wake(self)
+        if presence.msUntilDue(at: moment) < Ticker.restMs { store.ticker.wake() }
         writeLastSeen()
         if cluster.isAlone { return }
         followMap()

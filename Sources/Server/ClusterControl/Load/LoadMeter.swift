@@ -9,12 +9,15 @@ import Synchronization
 package final class LoadMeter: Sendable {
     /// A node with this many sockets counts as full, even if they are idle.
     private static let socketsMax = 50_000.0
+    private static let patienceNs: UInt64 = 2_000_000_000
 
     private let store: ShardStore
     private let meters: NodeMeters
     private let clock: any Clock
     private let cores: Double
     private let window: Mutex<LoadWindow>
+    /// When the sample that has not come yet was asked for.
+    private let askedNs: Mutex<UInt64?> = Mutex(nil)
 
     package init(store: ShardStore, meters: NodeMeters, clock: any Clock, cores: Int) {
         self.store = store
@@ -32,11 +35,21 @@ package final class LoadMeter: Sendable {
     }
 
     private var present: LoadWindow {
-        window.withLock { $0 }.extended(to: clock.monotonicNanoseconds())
+        let (recent, nowNs) = (window.withLock { $0 }, clock.monotonicNanoseconds())
+        let isOverdue = askedNs.withLock { $0 }.map { nowNs > $0 + Self.patienceNs } == true
+        return isOverdue ? recent.extended(to: nowNs) : recent
     }
 
-    /// Reads the counters. The live lane calls this each second, with what it counted meanwhile.
+    /// Notes that the live lane is asked for a sample. An idle node asks seldom, so a long silence
+    /// alone does not show that the lane is stuck.
+    package func awaitSample() {
+        let nowNs = clock.monotonicNanoseconds()
+        askedNs.withLock { $0 = $0 ?? nowNs }
+    }
+
+    /// Reads the counters. The live lane calls this at each tick, with what it counted meanwhile.
     package func sample(_ counts: BusyConversations.Counts) {
+        askedNs.withLock { $0 = nil }
         var sample = Self.read(store.meters, clock)
         sample.conversations = counts.conversations
         if !store.cluster.map.hasLearners {

@@ -7,7 +7,6 @@ import ShardStore
 /// The time before the first sample counts as idle, so that a start does not look like overload.
 struct LoadWindow {
     private static let nanoseconds: UInt64 = NodeWork.windowMs * 1_000_000
-    private static let silenceNsMax: UInt64 = 3_000_000_000
     private static let conversationsMax = 10
 
     /// The counters at one moment.
@@ -55,10 +54,10 @@ struct LoadWindow {
         saturatedSinceNs = isSaturated ? saturatedSinceNs ?? sinceNs : nil
     }
 
-    /// Returns the window as it stands at a later time. The live lane takes the samples, behind
-    /// apply, so a lane that has sent none for seconds is stuck in its work.
+    /// Returns the window as it stands at a later time, if the lane has been stuck in its work
+    /// since the last sample.
     func extended(to nowNs: UInt64) -> LoadWindow {
-        guard nowNs > last.nowNs + Self.silenceNsMax else { return self }
+        guard nowNs > last.nowNs else { return self }
         var (window, sample) = (self, last)
         sample.busyNs += nowNs - last.nowNs
         sample.nowNs = nowNs

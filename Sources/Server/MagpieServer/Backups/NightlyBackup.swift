@@ -45,6 +45,7 @@ final class NightlyBackup: Sendable {
     private let place: BackupPlace?
     private let clock: any Clock
     private let lane: any Lane
+    private let ticker: Ticker
     private let logger: Logger
     /// A failure counts until the place has a newer backup, whoever makes it.
     private let failure = Mutex<(sentence: String, newest: BackupName?)?>(nil)
@@ -54,7 +55,7 @@ final class NightlyBackup: Sendable {
 
     init(
         _ source: BackupSource, of node: NodeConfiguration, meters: NodeMeters,
-        _ settings: BackupSettings, _ seams: NodeSeams, _ logger: Logger,
+        _ settings: BackupSettings, _ seams: NodeSeams, _ ticker: Ticker, _ logger: Logger,
         keeper: @escaping @Sendable () -> (node: UInt16, isDone: Bool)?,
         others: @escaping @Sendable () -> [NodeSettings] = { [] }
     ) {
@@ -70,7 +71,7 @@ final class NightlyBackup: Sendable {
         (self.source, self.meters, directory) = (source, meters, node.directory)
         let turn = node.cluster.flatMap { $0.nodes.map(\.number).firstIndex(of: $0.node) }
         delayMs = Milliseconds(turn ?? 0) * Self.turnMs
-        (self.settings, self.place) = (settings, place)
+        (self.settings, self.place, self.ticker) = (settings, place, ticker)
         (clock, lane, self.logger) = (seams.clock, seams.scheduler.lane("backup"), logger)
         places = PlaceWatch(
             source.places, nightly: place, directory: directory, kept: settings.kept, seams)
@@ -128,7 +129,7 @@ final class NightlyBackup: Sendable {
     private func wait(
         for place: BackupPlace, done: Milliseconds?, tried: Milliseconds, retryAtMs: Milliseconds
     ) {
-        lane.submit(after: .seconds(5)) { [self] in
+        ticker.submit(after: .seconds(5), on: lane) { [self] in
             let day = beginningOfDay()
             guard day != done, day != tried || monotonicMs >= retryAtMs, meters.isReady else {
                 return wait(for: place, done: done, tried: tried, retryAtMs: retryAtMs)

@@ -18,6 +18,7 @@ struct SideCopyJob: Sendable {
     private let meters: NodeMeters
     private let clock: any Clock
     private let lane: any Lane
+    private let ticker: Ticker
     private let logger: Logger
     private var seen: Reading
     /// The time since the folders were last made older.
@@ -26,15 +27,18 @@ struct SideCopyJob: Sendable {
     /// The newest nightly backup when the former places were last pruned.
     private var prunedFor: BackupName?
 
-    init(_ copies: SideCopies, meters: NodeMeters, _ seams: NodeSeams, _ logger: Logger) {
-        (self.copies, self.meters, self.logger) = (copies, meters, logger)
+    init(
+        _ copies: SideCopies, meters: NodeMeters, _ seams: NodeSeams, _ ticker: Ticker,
+        _ logger: Logger
+    ) {
+        (self.copies, self.meters, self.ticker, self.logger) = (copies, meters, ticker, logger)
         (clock, lane) = (seams.clock, seams.scheduler.lane("side-copies"))
         seen = Self.read(seams.clock)
     }
 
     /// Reads the clock every few seconds, and goes to the disk once a minute.
     func start() {
-        lane.submit(after: .seconds(5)) { [self] in
+        ticker.submit(after: .seconds(5), on: lane) { [self] in
             if meters.isStopping.load(ordering: .relaxed) { return }
             var next = self
             next.endFolders()

@@ -48,8 +48,9 @@ package struct DiskReport: Equatable, Sendable {
     }
 }
 
-/// Looks after the disk once a second: what is free, what is refused, the ballast, the scrub.
-/// Everything that follows from a full disk follows here; see ``DiskPolicy``.
+/// Looks after the disk at each tick: what is free, what is refused, the ballast, the scrub.
+/// Everything that follows from a full disk follows here; see ``DiskPolicy``. It keeps the ticker
+/// from resting while the disk is written to, or lacks something.
 ///
 /// The disk lane owns it; ``room`` and ``report`` are for anyone.
 // The variables and `ballast` are confined to the disk lane; the rest is immutable or locked.
@@ -127,12 +128,13 @@ package final class DiskWatch: @unchecked Sendable {
 
     /// As ``hasRoom(forFile:)``, and the operator hears of a refusal. Any thread.
     func admits(upload bytes: UInt64) -> Bool {
+        store.ticker.wake()
         if hasRoom(forFile: bytes) { return true }
         refusedBytes.store(max(1, bytes), ordering: .relaxed)
         return false
     }
 
-    /// As it was a second ago at most. Any thread.
+    /// As it was at the last tick. Any thread.
     package var report: DiskReport { latest.withLock { $0 } }
 
     /// Takes a reading and does what follows. A disk that cannot be asked changes nothing.
@@ -169,6 +171,9 @@ package final class DiskWatch: @unchecked Sendable {
             notice(warning)
         }
         purgeIfDue(report)
+        if step != .keep || !takesAll || !report.folderWarnings.isEmpty || isTreeAtWork {
+            store.ticker.wake()
+        }
         if before.isOutOfFiles != report.isOutOfFiles {
             notice(
                 report.isOutOfFiles
@@ -176,6 +181,10 @@ package final class DiskWatch: @unchecked Sendable {
                         + DiskError.allowMoreFiles
                     : "files can be opened again")
         }
+    }
+
+    private var isTreeAtWork: Bool {
+        !store.tree.isQuiet || store.tree.statistics.scrub.round != nil
     }
 
     private func purgeIfDue(_ report: DiskReport) {

@@ -30,9 +30,9 @@ package final class StorageUpkeep: Sendable {
         self.fail = fail
     }
 
-    /// Checks the disk a second from now, and again a second after each check has ended.
+    /// Checks the disk at the next tick, and again at the first tick after each check has ended.
     package func watchDisk() {
-        lanes.disk.submit(after: .seconds(1)) { [self] in
+        store.ticker.submit(after: .seconds(1), on: lanes.disk) { [self] in
             if shards.isStopping { return }
             disk.tick()
             let nowMs = shards.wallMs

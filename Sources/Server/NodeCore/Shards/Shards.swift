@@ -74,7 +74,7 @@ package final class Shards: Sendable {
     ) {
         let present = map.dataShards
         for shard in present where !known.contains(shard) { begin(shard) }
-        later(after: .seconds(5)) { [weak self] in self?.forEachDataShard(but: present, begin) }
+        onTick(after: .seconds(5)) { [weak self] in self?.forEachDataShard(but: present, begin) }
     }
 
     /// Whether a shard is read from this node's own rows.
@@ -434,6 +434,11 @@ package final class Shards: Sendable {
     /// Runs a short `job` after a delay, unless the node stops first.
     package func later(after delay: Duration, _ job: @escaping @Sendable () -> Void) {
         lanes.timer.submit(after: delay, job)
+    }
+
+    /// The same for a job that recurs, and may come later while the node is idle (``Ticker``).
+    package func onTick(after delay: Duration, _ job: @escaping @Sendable () -> Void) {
+        store.ticker.submit(after: delay, on: lanes.timer, job)
     }
 
     /// Milliseconds since 1970.

@@ -92,7 +92,7 @@ package final class AccountChanges: Sendable {
 
     /// Does the due chores every few seconds.
     private func lookAfterAccounts(of shard: GroupID, after last: [UInt8]? = nil) {
-        shards.later(after: .seconds(5)) { [self] in
+        shards.onTick(after: .seconds(5)) { [self] in
             if shards.isStopping { return }
             guard shards.leads(shard) else { return lookAfterAccounts(of: shard) }
             doDueChores(in: shard, after: last) { self.lookAfterAccounts(of: shard, after: $0) }

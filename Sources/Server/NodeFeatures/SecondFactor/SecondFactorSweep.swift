@@ -12,10 +12,16 @@ package struct SecondFactorSweep {
 
     package init() {}
 
+    /// True in the middle of a round.
+    package var isUnderWay: Bool { !rest.isEmpty }
+
     /// Those among the next users whose sockets must close.
     package mutating func next(_ rows: Snapshot, online: () -> [UserID]) -> [UserID] {
         let queries = ChatQueries(rows)
-        guard (try? queries.secondFactor.requirement()) != .nobody else { return [] }
+        guard (try? queries.secondFactor.requirement()) != .nobody else {
+            rest = []
+            return []
+        }
         if rest.isEmpty { rest = online()[...] }
         defer { rest = rest.dropFirst(Self.usersPerTick) }
         return rest.prefix(Self.usersPerTick).filter {

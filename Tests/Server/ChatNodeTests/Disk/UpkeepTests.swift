@@ -137,12 +137,37 @@ struct UpkeepTests {
         try flush()
     }
 
-    @Test("An idle node runs fewer jobs than consensus alone would have ticks")
-    func idle() {
+    @Test("An idle node does its recurring jobs once in ten seconds, and is not taken for busy")
+    func idle() throws {
         defer { world.stop() }
-        world.pass(.seconds(10))
-        let before = world.scheduler.stepCount
-        world.pass(.seconds(10))
-        #expect(world.scheduler.stepCount - before < 200)
+        world.pass(.seconds(30))
+        var moments: Set<UInt64> = []
+        let endNs = world.clock.monotonicNanoseconds() + 60_000_000_000
+        while let nextNs = world.scheduler.nextDeadline, nextNs < endNs {
+            world.scheduler.advance(by: .nanoseconds(nextNs - world.clock.monotonicNanoseconds()))
+            moments.insert(nextNs)
+            #expect(try node.reports.load().busyRatio < 0.01)
+        }
+        #expect((6...36).contains(moments.count))
+    }
+
+    @Test("A message or an upload has an idle node watch its disk again", arguments: [true, false])
+    func stirred(isMessage: Bool) throws {
+        defer { world.stop() }
+        world.pass(.seconds(62))
+        if isMessage {
+            #expect(world.send("heron", to: .user(bob.user), by: ann, cid: 1) != nil)
+        } else {
+            let request = UploadRequest(type: "text/plain", size: 100, contentHash: nil)
+            _ = try #require(
+                world.call { $0.ports.uploads.beginUpload(request, by: ann, answer: $1) }
+            ).get()
+        }
+        for _ in 0..<3 {
+            let free = try node.reports.storage().disk.freeBytes
+            world.files.setCapacity(world.files.usedBytes + free / 2)
+            world.pass(.milliseconds(1_100))
+            #expect(try node.reports.storage().disk.freeBytes < free * 3 / 4)
+        }
     }
 }

@@ -53,7 +53,7 @@ import Testing
     @Test("A lane that takes no samples counts as busy")
     func stuck() {
         work(seconds: 60, busyMs: 0)
-        #expect(window.extended(to: 62_000_000_000).busyRatio == 0)
+        #expect(window.extended(to: 60_000_000_000).busyRatio == 0)
         #expect(window.extended(to: 75_000_000_000).busyRatio == 0.5)
         #expect(window.extended(to: 200_000_000_000).busyRatio == 1)
     }
