@@ -143,6 +143,30 @@ import Testing
         #expect(seen.withLock { $0 } == 11)
     }
 
+    @Test("The timer's thread runs a tick of the lane that never blocks, and of no other")
+    func timerThread() {
+        let scheduler = ThreadScheduler()
+        let (quick, slow) = (scheduler.hotLane("quick", mayBlock: false), scheduler.hotLane("slow"))
+        let gate = Latch()
+        slow.submit(after: .zero) { gate.wait() }
+        let stayed = Atomic(0)
+        // A thread that happens to be awake may take the lane first.
+        for _ in 0..<100 {
+            let passed = Latch()
+            quick.submit(after: .milliseconds(1)) {
+                quick.submit {
+                    let name = SmallFile.text("/proc/thread-self/comm", ownedBy: nil)
+                    if name?.hasPrefix("lane-timer") == true { stayed.add(1, ordering: .relaxed) }
+                    passed.countDown()
+                }
+            }
+            passed.wait()
+        }
+        gate.countDown()
+        for lane in [quick, slow] { lane.stop() }
+        #expect(stayed.load(ordering: .relaxed) > 0)
+    }
+
     @Test("An event loop runs the lane that never blocks, and leaves the others to their threads")
     func eventLoop() {
         let scheduler = ThreadScheduler()

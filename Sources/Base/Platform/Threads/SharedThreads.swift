@@ -12,8 +12,8 @@ import Glibc
 /// and a lone commit stays on one thread from the first lane to the last.
 ///
 /// **Guests.** Other threads may promise to look, too. An event loop does so for a lane that never
-/// blocks, and looks once it has read its sockets. A thread that waits for its own commit does so
-/// for any lane.
+/// blocks, and looks once it has read its sockets. So does the thread that waits for timed jobs.
+/// A thread that waits for its own commit does so for any lane.
 ///
 /// **Invariants.** A lane is run by one thread at a time. There are as many threads as lanes, so a
 /// lane that blocks on the disk holds up no other. For each lane in `runnable` there is a thread
@@ -44,6 +44,8 @@ final class SharedThreads: @unchecked Sendable {
         let threads: SharedThreads
         /// Of an event loop: queues a task there.
         let later: ((@escaping Job) -> Void)?
+        /// How many times such a guest runs a lane before it leaves the rest to other threads.
+        var turns: Int = 1
         var lane: SharedLane?
         var hasPromised = false
         /// The jobs that it has taken. The lane gets this list, emptied, in exchange for its own.
@@ -112,14 +114,25 @@ final class SharedThreads: @unchecked Sendable {
         if state.stopping > 0 { monitor.notifyAll() } else { monitor.notifyOne() }
     }
 
-    /// Queues a job for later, by a thread that does nothing but wait.
+    /// Queues a job for later, by a thread that waits for all of them.
     fileprivate func submit(_ job: @escaping Job, to lane: SharedLane, after delay: Duration) {
         let timer = monitor.change { state -> ThreadLane? in
             if lane.isStopped { return nil }
-            if state.timer == nil { state.timer = ThreadLane(name: "lane-timer") }
+            if state.timer == nil { state.timer = makeTimer() }
             return state.timer
         }
         timer?.submit(after: delay) { [self] in submit(job, to: lane, isHandedOver: false) }
+    }
+
+    /// The thread runs a lane that never blocks by itself: one turn for the timed job, and one for
+    /// the mailbox that the job has filled. So a tick of consensus wakes one thread, not three.
+    private func makeTimer() -> ThreadLane {
+        let timer = ThreadLane(name: "lane-timer")
+        timer.submit { [self] in
+            borrowEventLoop { timer.submit($0) }
+            WorkerSlot.current?.turns = 2
+        }
+        return timer
     }
 
     /// Ends a lane when its jobs are done, and one thread with it.
@@ -208,11 +221,13 @@ final class SharedThreads: @unchecked Sendable {
         WorkerSlot.set(Worker(self, later: later))
     }
 
-    /// Runs one lane once, so that sockets do not wait for long.
+    /// Runs lanes only for the guest's turns, so that sockets and timers do not wait for long.
     private func lookFromEventLoop() {
-        guard let worker = WorkerSlot.current, takeAsGuest(worker, where: { !$0.mayBlock })
-        else { return }
-        worker.runJobs()
+        guard let worker = WorkerSlot.current else { return }
+        for _ in 0..<worker.turns {
+            guard takeAsGuest(worker, where: { !$0.mayBlock }) else { return }
+            worker.runJobs()
+        }
         _ = takeAsGuest(worker) { _ in false }
     }
 
