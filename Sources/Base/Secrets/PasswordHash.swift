@@ -41,8 +41,15 @@ package enum PasswordHash {
         guard let hash = derive(password, salt: salt, cost: cost) else {
             preconditionFailure("scrypt refused cost \(cost)")
         }
-        return [1, cost.logN, cost.r, cost.p] + salt + hash
+        return header(cost) + salt + hash
     }
+
+    /// A credential of no known password, which is as dear to check as any other of that cost.
+    package static func decoy(cost: Cost) -> [UInt8] {
+        header(cost) + [UInt8](repeating: 0, count: credentialBytes - 4)
+    }
+
+    private static func header(_ cost: Cost) -> [UInt8] { [1, cost.logN, cost.r, cost.p] }
 
     /// True when `password` made `credential`. Takes as long as making it; false for bytes that
     /// are no credential.

@@ -44,6 +44,15 @@ import Testing
         #expect(other != credential)
     }
 
+    @Test("A decoy differs from a credential only in salt and hash, so its check costs the same")
+    func decoy() {
+        let real = PasswordHash.credential(
+            password: "", salt: [UInt8](repeating: 0, count: 16), cost: cost)
+        let decoy = PasswordHash.decoy(cost: cost)
+        #expect(!PasswordHash.verify(password: "", credential: decoy))
+        #expect(PasswordHash.verify(password: "", credential: decoy.dropLast(32) + real.suffix(32)))
+    }
+
     @Test("Bytes that are no credential open nothing and never trap")
     func hostile() {
         let good = PasswordHash.credential(password: "p", salt: [UInt8](0..<16), cost: cost)

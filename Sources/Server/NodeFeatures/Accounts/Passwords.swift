@@ -13,7 +13,6 @@ package final class Passwords: Sendable {
     private let cost: PasswordHash.Cost
     private let tries: SignInLimits
     private let random: any RandomSource
-    private let dummyCredential: [UInt8]
 
     package init(
         shards: Shards, lanes: FairLanes, cost: PasswordHash.Cost, tries: SignInLimits,
@@ -24,8 +23,6 @@ package final class Passwords: Sendable {
         self.cost = cost
         self.tries = tries
         self.random = random
-        dummyCredential = PasswordHash.credential(
-            password: "", salt: [UInt8](repeating: 0, count: PasswordHash.saltBytes), cost: cost)
     }
 
     /// Runs `job` on a hash lane, when it is the asker's turn.
@@ -45,8 +42,8 @@ package final class Passwords: Sendable {
     /// Whether a password matches a credential. Call it on a hash lane. A missing credential costs
     /// as much time as a wrong password, so that nobody can probe for names.
     func matches(_ password: String, _ credential: [UInt8]?) -> Bool {
-        PasswordHash.verify(password: password, credential: credential ?? dummyCredential)
-            && credential != nil
+        let checked = credential ?? PasswordHash.decoy(cost: cost)
+        return PasswordHash.verify(password: password, credential: checked) && credential != nil
     }
 
     /// Runs `next` on a hash lane if the password is the asker's, or if they have none.
