@@ -85,12 +85,14 @@ package final class Gateway: Sendable {
     package func run(onReady: @escaping @Sendable (Int) async -> Void) async throws {
         let configuration = configuration
         let reception = reception
-        let application = Application(
-            responder: FrontDesk(reception: reception),
-            server: HTTPServerBuilder { responder in
-                GatewayChannel(responder: responder, reception: reception)
-            },
-            configuration: ApplicationConfiguration(
+        let desk = FrontDesk(reception: reception)
+        // Hummingbird's `Application` would wake up each second to format the date.
+        let server = Server(
+            childChannelSetup: GatewayChannel(
+                responder: { [logger] (request, writer: consuming ResponseWriter, channel) in
+                    try await desk.serve(request, to: writer, on: channel, logger)
+                }, reception: reception),
+            configuration: ServerConfiguration(
                 address: .hostname(configuration.host, port: configuration.port),
                 backlog: configuration.backlog,
                 // Behind this even refusals wait in the kernel's queue.
@@ -103,11 +105,11 @@ package final class Gateway: Sendable {
                 ).get()
                 await onReady(channel.localAddress?.port ?? configuration.port)
             },
-            eventLoopGroupProvider: .shared(group), logger: logger)
+            eventLoopGroup: group, logger: logger)
         let plain = try await listenPlainly()
         defer { plain?.close(promise: nil) }
         let services = ServiceGroup(
-            configuration: ServiceGroupConfiguration(services: [application], logger: logger))
+            configuration: ServiceGroupConfiguration(services: [server], logger: logger))
         let isStopped = running.withLock {
             $0.services = services
             return $0.isStopped

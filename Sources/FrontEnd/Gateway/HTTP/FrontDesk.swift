@@ -2,11 +2,17 @@ import ChatModel
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
+import Logging
 import NIOCore
+import NIOHTTP1
+import Platform
 import WireProtocol
 
 /// Takes every request to the routes of the node, once it is open.
-struct FrontDesk: HTTPResponder {
+struct FrontDesk {
+    /// The request turned out to be malformed when its answer had begun.
+    private struct BrokenRequest: Error {}
+
     let reception: Reception
 
     /// First parts of paths that are for operators.
@@ -20,7 +26,31 @@ struct FrontDesk: HTTPResponder {
         return path != "/" + parts.joined(separator: "/")
     }
 
-    func respond(to request: Request, context: GatewayContext) async throws -> Response {
+    /// Answers a request. Hummingbird says 400 to an `HTTPParserError`, and closes the connection
+    /// after any error.
+    func serve(
+        _ request: Request, to writer: consuming ResponseWriter, on channel: any Channel,
+        _ logger: Logger
+    ) async throws {
+        var logger = logger
+        // `RequestContext.id` reads it from there.
+        logger[metadataKey: "hb.request.id"] = .stringConvertible(RequestID())
+        let context = GatewayContext(source: .init(channel: channel, logger: logger))
+        var response: Response
+        do {
+            response = try await respond(to: request, context: context)
+        } catch let error where !(error is HTTPParserError) {
+            response = Problem.response(Problem.serviceError(error, id: context.id, logger))
+        }
+        response.headers[.date] = reception.date.text(nowMs: LinuxClock().wallMilliseconds())
+        do {
+            try await writer.write(response: response.head, body: response.body)
+        } catch is HTTPParserError {
+            throw BrokenRequest()
+        }
+    }
+
+    private func respond(to request: Request, context: GatewayContext) async throws -> Response {
         let crossOrigin = CrossOrigin(
             isOptions: request.method == .options, field: { request.headers[values: $0] },
             accepted: { reception.origins })
