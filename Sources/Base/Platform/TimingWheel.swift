@@ -1,4 +1,4 @@
-/// Many deadlines checked by one repeating tick: a ring with one bucket per tick.
+/// Many deadlines served by one timer: a ring with one bucket per tick.
 ///
 /// Postponing a deadline costs nothing here. When an entry comes up, its owner checks whether it is
 /// due and otherwise arms it again. A deadline beyond the ring comes up early, at the ring's far
@@ -17,8 +17,10 @@ package struct TimingWheel<Entry: Sendable>: Sendable {
         self.span = UInt64(span)
     }
 
-    /// The current tick. All entries of earlier ticks have been taken.
-    @inlinable package var tick: UInt64 { position }
+    /// The first tick at which an entry comes up; nil when there is none.
+    @inlinable package var earliest: UInt64? {
+        (position..<position + span).first { !buckets[Int($0 % span)].isEmpty }
+    }
 
     /// Returns the tick at which the entry will come up: the next one at the earliest.
     @discardableResult

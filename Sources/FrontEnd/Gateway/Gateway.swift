@@ -69,6 +69,12 @@ package final class Gateway: Sendable {
             Reception.House(.relay(forwarder), loops: loops, host: host, publicURL: publicURL))
     }
 
+    /// Sends the clients of all WebSockets elsewhere if the host is not ready. The gateway does not
+    /// poll, so the host calls this whenever it ceases to be ready.
+    package func shedIfUnready() {
+        for loop in reception.house?.loops.all ?? [] { loop.shedIfUnready() }
+    }
+
     /// The relays that are linked to this node.
     package var relays: RelayList { RelayList(relays: reception.house?.relayDesk?.relays ?? []) }
 

@@ -62,11 +62,15 @@ package final class Uplink: Sendable {
     /// The way to the node that has welcomed this relay, while one has.
     var client: UpstreamClient? { node.isLinked ? state.withLock { $0.client } : nil }
 
-    /// Links again and again, until the task is cancelled. `linked` is called for each new link.
-    package func run(as url: String, linked: @escaping @Sendable () -> Void) async {
+    /// Links again and again, until the task is cancelled. `linked` is called for each new link,
+    /// and `unlinked` when a link or a try has ended.
+    package func run(
+        as url: String, linked: @escaping @Sendable () -> Void, unlinked: () -> Void
+    ) async {
         while !Task.isCancelled {
             for upstream in upstreams {
                 let reason = await link(to: upstream, as: url, linked)
+                unlinked()
                 if Task.isCancelled { return }
                 let isRepeated =
                     reason

@@ -151,8 +151,9 @@ package final class Participation: Sendable {
         if isOver { meters.isOut.store(true, ordering: .relaxed) }
     }
 
-    /// Tells the other nodes how this one is.
+    /// Tells the other nodes how this one is, and its own front end if it does not serve.
     private func gossip() {
+        if !meters.isReady { meters.onUnready.withLock { $0 }?() }
         let isOut = meters.isOut.load(ordering: .relaxed)
         let isLeaving = !meters.isMember.load(ordering: .relaxed)
         // The others let a node go that is not ready and has no load.

@@ -136,6 +136,7 @@ package struct MagpieServer: Sendable {
     {
         let (seams, group, gateway) = (parts.opener.seams, parts.group, parts.gateway)
         let host = host(of: node, parts)
+        node.meters.onUnready.withLock { $0 = { [weak gateway] in gateway?.shedIfUnready() } }
         node.settings.rules.follow { gateway.rateFactor.set($0.rateFactor) }
         OperatorToken(secrets: node.secrets).keep(in: configuration.data, logger)
         var routes = host.routes

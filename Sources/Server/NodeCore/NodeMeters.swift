@@ -29,6 +29,9 @@ package final class NodeMeters: Sendable {
     /// True once the node stops or has failed.
     package let isStopping = Atomic<Bool>(false)
 
+    /// Is told when the node has ceased to be ready, and again each second in a cluster.
+    package let onUnready: Mutex<(@Sendable () -> Void)?> = Mutex(nil)
+
     private let isHeld = Atomic<Bool>(false)
     private let reason = Mutex<String?>(nil)
 

@@ -15,4 +15,15 @@ struct TimingWheelTests {
         }
         #expect(wheel.next(upTo: 9) == nil)
     }
+
+    @Test("the wheel tells for which tick a timer is needed")
+    func earliest() {
+        var wheel = TimingWheel<Int>(span: 8)
+        #expect(wheel.next(upTo: 100) == nil && wheel.earliest == nil)
+        wheel.arm(1, at: 106)
+        wheel.arm(2, at: 103)
+        #expect(wheel.earliest == 103)
+        #expect(wheel.next(upTo: 104) == 2 && wheel.earliest == 106)
+        #expect(wheel.next(upTo: 500) == 1 && wheel.earliest == nil)
+    }
 }

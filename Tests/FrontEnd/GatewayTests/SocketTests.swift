@@ -188,6 +188,7 @@ struct SocketTests {
             var sockets: [TestConnection] = []
             for index in 0..<10 { sockets.append(try await gateway.session("user\(index)")) }
             isReady.store(false, ordering: .relaxed)
+            gateway.gateway.shedIfUnready()
             for socket in sockets {
                 let (closing, code) = try await socket.closing()
                 #expect(code == 4001)

@@ -218,7 +218,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     /// A tick came for which this socket was armed, now or before a deadline moved.
     func wake(tick: UInt64) {
-        guard !isGone, armedTick == tick else { return }
+        guard !isGone, armedTick ?? .max <= tick else { return }
         armedTick = nil
         if let cutMs, loop.nowMs >= cutMs {
             channel.close(promise: nil)
@@ -362,6 +362,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     private func ask(_ question: SessionQuestion, _ token: QuestionToken) {
         let (loop, slot) = (loop, slot)
+        if case .submit = question { loop.expectAnswer() }
         guard case .submit(let change, let identity) = question, Audit.concerns(change) else {
             return loop.node.ask(question, from: endpoint) { loop.post($0, token, to: slot) }
         }

@@ -14,7 +14,8 @@ import WireProtocol
 ///
 /// Everything that comes from other threads (events of the hub, answers of the node) goes through
 /// one bounded inbox and wakes the loop once however much arrives; a turn writes to any number of
-/// sockets and flushes each once at its end. Deadlines of all sockets hang on one repeating tick.
+/// sockets and flushes each once at its end. Deadlines of all sockets are rounded to ticks, and one
+/// timer waits for the first of them.
 ///
 /// Answers are never dropped: each belongs to a question, and sessions bound those. Events are
 /// hints: when the loop cannot keep up they are dropped and counted, and all sessions are told
@@ -28,6 +29,8 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         var isScheduled = false
         var dropped: UInt64 = 0
         var isLossUntold = false
+        /// The next tick will look for answers.
+        var mayHoldAnswers: Bool = false
     }
 
     fileprivate struct Answered {
@@ -63,7 +66,12 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private var sockets: [UInt64: SocketHandler] = [:]
     private var nextSlot: UInt64 = 1
     private var wheel = TimingWheel<UInt64>(span: 1_024)
-    private var ticker: RepeatedTask?
+    private var timer: Scheduled<Void>?
+    /// The tick for which the timer is set. It is 0 during a tick, whose end sets the timer.
+    private var timerTick: UInt64 = .max
+    /// What the next tick has to do besides waking sockets.
+    private var looksForAnswers: Bool = false
+    private var looksAtReadiness: Bool = false
     /// Counts turns: what is measured once a turn remembers which.
     private(set) var turn: UInt64 = 0
     /// The time at the start of this turn: a clock that never goes back, and the clients' clock.
@@ -77,8 +85,6 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private var isPausing = false
     private var isScheduled = false
     private var isStopping = false
-    /// The host was ready at the last tick.
-    private var wasReady = true
     /// An empty list that sessions use in turn for their actions.
     var spareActions: [SessionAction] = []
     /// Jitter of waits.
@@ -107,7 +113,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     /// Reads the clocks. Every entry from outside begins with it.
     func beginTurn() {
         turn &+= 1
-        nowMs = NIODeadline.now().uptimeNanoseconds / 1_000_000
+        nowMs = eventLoop.now.uptimeNanoseconds / 1_000_000
         wallMs = host.wallMilliseconds()
     }
 
@@ -129,14 +135,25 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     }
 
     /// An answer of the node for the socket that asked. One that precedes its own event waits for
-    /// that event to wake the loop, or for the next tick should the event be lost.
+    /// that event to wake the loop, or for the next tick should the event be lost. It waits only
+    /// if that tick is sure to come, see ``expectAnswer()``.
     func post(_ answer: SessionAnswer, _ token: QuestionToken, to slot: UInt64) {
         let canWait = answer.precedesEvent
         let wakes = inbox.withLock { inbox in
             inbox.answers.append(Answered(slot: slot, token: token, answer: answer))
-            return !canWait && inbox.wake()
+            return !(canWait && inbox.mayHoldAnswers) && inbox.wake()
         }
         if wakes { eventLoop.execute { self.drain() } }
+    }
+
+    /// Sends all sockets elsewhere at the next tick, unless the host is ready then.
+    func shedIfUnready() {
+        eventLoop.execute { [self] in
+            if sockets.isEmpty { return }
+            beginTurn()
+            looksAtReadiness = true
+            setTimer(for: tick(at: nowMs))
+        }
     }
 
     /// What the loop did since the start.
@@ -183,12 +200,8 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         eventLoop.assertInEventLoop()
         sockets[socket.slot] = socket
         openCount.wrappingAdd(1, ordering: .relaxed)
-        if ticker == nil {
-            let tick = TimeAmount.milliseconds(Int64(Self.tickMs))
-            ticker = eventLoop.scheduleRepeatedTask(initialDelay: tick, delay: tick) { _ in
-                self.tick()
-            }
-        }
+        // The news may have come during the upgrade.
+        if !host.isReady() { shedIfUnready() }
     }
 
     func remove(_ socket: SocketHandler) {
@@ -198,36 +211,49 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         guard sockets.isEmpty else { return }
         dirty = []
         // No sockets, no ticks: an idle loop sleeps, and a stopping one can end.
-        ticker?.cancel()
-        ticker = nil
+        guard !looksForAnswers, !looksAtReadiness, timerTick > 0 else { return }
+        timer.take()?.cancel()
+        timerTick = .max
     }
 
     /// The tick at which `deadlineMs` has passed.
-    func tick(at deadlineMs: Milliseconds) -> UInt64 {
-        let wait = deadlineMs > nowMs ? deadlineMs - nowMs : 0
-        return wheel.tick + 1 + wait / Self.tickMs
-    }
+    func tick(at deadlineMs: Milliseconds) -> UInt64 { max(deadlineMs, nowMs) / Self.tickMs + 1 }
 
     /// Wakes the socket at that tick, or at an earlier one when that is too far; returns which.
     func arm(_ socket: SocketHandler, at tick: UInt64) -> UInt64 {
-        wheel.arm(socket.slot, at: tick)
+        let due = wheel.arm(socket.slot, at: tick)
+        setTimer(for: due)
+        return due
+    }
+
+    /// A socket has submitted a change. Until the next tick, answers may wait for their events.
+    func expectAnswer() {
+        if exchange(&looksForAnswers, with: true) { return }
+        inbox.withLock { $0.mayHoldAnswers = true }
+        setTimer(for: tick(at: nowMs))
+    }
+
+    private func setTimer(for tick: UInt64) {
+        guard tick < timerTick else { return }
+        timer?.cancel()
+        timerTick = tick
+        timer = eventLoop.scheduleTask(deadline: .uptimeNanoseconds(tick * Self.tickMs * 1_000_000))
+        { self.tick() }
     }
 
     private func tick() {
+        (timer, timerTick) = (nil, 0)
         beginTurn()
-        let now = wheel.tick + 1
+        let now = nowMs / Self.tickMs
         while let slot = wheel.next(upTo: now) { sockets[slot]?.wake(tick: now) }
-        shedIfUnready()
+        if exchange(&looksAtReadiness, with: false), !isStopping, !host.isReady() {
+            for slot in sockets.keys.sorted() { sockets[slot]?.shutDown(.drain) }
+        }
         flush()
-        if inbox.withLock({ !$0.answers.isEmpty }) { drain() }
-    }
-
-    /// A node that cannot serve any more sends its clients elsewhere.
-    private func shedIfUnready() {
-        let isReady = host.isReady()
-        defer { wasReady = isReady }
-        guard wasReady, !isReady, !isStopping else { return }
-        for slot in sockets.keys.sorted() { sockets[slot]?.shutDown(.drain) }
+        if exchange(&looksForAnswers, with: false), inbox.withLock({ $0.endHolding() }) { drain() }
+        timerTick = .max
+        let next = looksForAnswers ? tick(at: nowMs) : sockets.isEmpty ? nil : wheel.earliest
+        if let next { setTimer(for: next) }
     }
 
     private func drain() {
@@ -412,6 +438,12 @@ extension SocketLoop.Inbox {
         guard !isScheduled else { return false }
         isScheduled = true
         return true
+    }
+
+    /// True when answers wait.
+    fileprivate mutating func endHolding() -> Bool {
+        mayHoldAnswers = false
+        return !answers.isEmpty
     }
 }
 

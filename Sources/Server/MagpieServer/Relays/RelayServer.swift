@@ -78,7 +78,7 @@ package struct RelayServer: Sendable {
         let tasks = [
             Task { await reload.run() },
             Task { if let certificate { await certificate.keep(accountSeed: seed, on: group) } },
-            Task { for await url in urls { await link(uplink, at: url, manager, onReady) } },
+            Task { for await url in urls { await link(uplink, at: url, host, manager, onReady) } },
         ]
         let result = await listener.serve(gateway) { listening.yield($0) }
         manager.stopping()
@@ -88,13 +88,15 @@ package struct RelayServer: Sendable {
     }
 
     private func link(
-        _ uplink: Uplink, at url: String, _ manager: ServiceManager,
+        _ uplink: Uplink, at url: String, _ host: RelayHost, _ manager: ServiceManager,
         _ onReady: @escaping @Sendable (String) -> Void
     ) async {
         manager.ready("listens at \(url)")
         let isFirst = Atomic(true)
         await uplink.run(as: configuration.outsideURL ?? url) {
             if isFirst.exchange(false, ordering: .relaxed) { onReady(url) }
+        } unlinked: {
+            host.gateway.shedIfUnready()
         }
     }
 
