@@ -86,7 +86,8 @@ package struct NodeConfiguration: Sendable {
     package var diskPolicy: DiskPolicy {
         DiskPolicy(
             memtableBytes: memtableBytes,
-            logBytes: segmentBytes * Int(clamping: pinnedSegmentsMax / 4))
+            logBytes: segmentBytes * Int(clamping: pinnedSegmentsMax / 4),
+            segmentBytes: segmentBytes)
     }
 }
 

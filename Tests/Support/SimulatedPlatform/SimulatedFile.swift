@@ -102,7 +102,10 @@ final class SimulatedFile: File {
     }
 
     func allocatedBytes() throws(DiskError) -> UInt64 {
-        fileSystem.state.withLock { $0.isReserving } ? try size() : 0
+        let size = try size()
+        return fileSystem.state.withLock {
+            $0.isReserving ? size : UInt64($0.inodes[inode]?.writtenBytes ?? 0)
+        }
     }
 
     func truncate(_ size: UInt64) throws(DiskError) {

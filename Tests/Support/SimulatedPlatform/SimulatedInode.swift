@@ -24,6 +24,9 @@ struct SimulatedInode {
     /// Handles that are open on it.
     var handles = 0
 
+    /// The room that it takes where zeros take none.
+    var writtenBytes: Int { Self.chunkBytes * chunks.count { $0.contains { $0 != 0 } } }
+
     /// True when a crash could change the contents.
     var isDirty: Bool { !unsynced.isEmpty || !abandoned.isEmpty || size != durableSize }
 

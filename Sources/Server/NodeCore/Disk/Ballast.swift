@@ -4,81 +4,70 @@ import Platform
 /// A file that only takes room, so that there is some to give when the disk is full.
 ///
 /// Its room is reserved without writing. Only where the file system reserves nothing is it filled,
-/// with bytes that do not compress. It gets its name when it is durable: a file of that name and
-/// the right size is whole. One that is not is removed at the start. Belongs to the disk lane.
+/// with bytes that do not compress. It grows and shrinks in place, so it holds its room meanwhile.
+/// Belongs to the disk lane.
 // Confined: `open` uses it before the lane has jobs, then only jobs of the disk lane do.
 final class Ballast: @unchecked Sendable {
-    private static let name = "ballast"
-    private static let partName = "ballast.part"
     private static let chunkBytes = 256 << 10
 
     private let files: any FileSystem
-    private let directory: String
-    private let size: UInt64
-    private var part: (any File)?
+    private let path: String
     /// The file system has failed to reserve room once, and is not trusted with it again.
     private var isFilled = false
     /// Bytes that it holds.
     private(set) var bytes: UInt64 = 0
 
-    /// Finds what there is in the data directory.
-    init(_ files: any FileSystem, _ directory: String, size: UInt64) throws(DiskError) {
+    /// Finds what there is in the data directory. A file that takes less room than its size says,
+    /// as after a crash or a sparse copy, is removed.
+    init(_ files: any FileSystem, _ directory: String) throws(DiskError) {
         self.files = files
-        self.directory = directory
-        self.size = size
-        try remove(Self.partName)
-        guard try files.exists(path(Self.name)) else { return }
-        let file = try files.open(path(Self.name), .read)
+        path = directory + "/ballast"
+        // Releases up to 0.5.0 began the file under this name.
+        try remove(path + ".part")
+        guard try files.exists(path) else { return }
+        let file = try files.open(path, .read)
         defer { file.close() }
         bytes = try file.size()
-        if bytes != size { try giveUp() }
+        if try file.allocatedBytes() < bytes { try giveUp() }
     }
 
-    private func path(_ name: String) -> String { "\(directory)/\(name)" }
-
-    private func remove(_ name: String) throws(DiskError) {
-        if try files.exists(path(name)) { try files.unlink(path(name)) }
+    private func remove(_ path: String) throws(DiskError) {
+        if try files.exists(path) { try files.unlink(path) }
     }
 
-    /// Gives the room back. A crash may bring the file back, and then it is whole.
+    /// Gives the room back. A crash may bring the file back.
     func giveUp() throws(DiskError) {
-        part?.close()
-        part = nil
-        try remove(Self.partName)
-        try remove(Self.name)
+        try remove(path)
         bytes = 0
     }
 
-    /// Grows by at most `count` bytes; the last of them make it whole. When that fails the part
-    /// is given up.
-    func write(_ count: UInt64) throws(DiskError) {
+    /// Grows or shrinks. When that fails, it keeps what it held.
+    func resize(to size: UInt64) throws(DiskError) {
+        if try !files.exists(path) { bytes = 0 }
+        if bytes == 0 { try giveUp() }
+        let file = try files.open(path, bytes == 0 ? .create : .readWrite)
+        defer { file.close() }
         do throws(DiskError) {
-            try extend(min(size, bytes + count))
+            if size < bytes { try file.truncate(size) } else { try extend(file, to: size) }
+            // Unsynced bytes would pile up, and then hold up the syncs of the log.
+            try file.sync()
         } catch {
-            try giveUp()
+            if size > bytes { try? file.truncate(bytes) }
             throw error
         }
+        bytes = size
     }
 
-    private func extend(_ end: UInt64) throws(DiskError) {
-        if bytes == size { return }
-        let file: any File
-        if let part { file = part } else { file = try files.open(path(Self.partName), .create) }
-        part = file
-        if !isFilled { try file.preallocate(end) }
-        if !isFilled, try file.allocatedBytes() >= end { bytes = end }
-        while bytes < end {
+    private func extend(_ file: any File, to end: UInt64) throws(DiskError) {
+        if !isFilled {
+            try file.preallocate(end)
+            if try file.allocatedBytes() >= end { return }
             isFilled = true
-            let chunk = Self.noise(Int(min(UInt64(Self.chunkBytes), end - bytes)), at: bytes)
-            try file.write(chunk, at: bytes)
-            bytes += UInt64(chunk.count)
         }
-        // One sync of the whole file would hold up those of the log for as long as it takes.
-        try file.sync()
-        guard bytes == size else { return }
-        file.close()
-        part = nil
-        try files.renameDurably(path(Self.partName), to: path(Self.name))
+        for offset in stride(from: bytes, to: end, by: Self.chunkBytes) {
+            let count = Int(min(UInt64(Self.chunkBytes), end - offset))
+            try file.write(Self.noise(count, at: offset), at: offset)
+        }
     }
 
     /// Bytes that don't compress and don't repeat.

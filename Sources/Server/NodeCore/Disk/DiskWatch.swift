@@ -19,6 +19,8 @@ package struct DiskReport: Equatable, Sendable {
     package var refusedUploadBytes: UInt64?
     /// Bytes that the node has taken: tables, log, media, search index, ballast.
     package var usedBytes: UInt64 = 0
+    /// Bytes of tables and memtables, which the ballast follows.
+    var rowBytes: UInt64 = 0
     /// Bytes of ballast that are written.
     package var ballastBytes: UInt64 = 0
     /// Times that the ballast was given up since the start.
@@ -55,9 +57,6 @@ package struct DiskReport: Equatable, Sendable {
 /// The disk lane owns it; ``room`` and ``report`` are for anyone.
 // The variables and `ballast` are confined to the disk lane; the rest is immutable or locked.
 package final class DiskWatch: @unchecked Sendable {
-    /// Bytes of ballast written per second.
-    private static let ballastBytesPerSecond: UInt64 = 8 << 20
-
     private let disks: FolderDisks
     private let directory: String
     private let budget: UInt64?
@@ -91,7 +90,7 @@ package final class DiskWatch: @unchecked Sendable {
         self.blobs = blobs
         self.search = search
         self.notice = notice
-        ballast = try Ballast(files, directory, size: policy.ballastBytes)
+        ballast = try Ballast(files, directory)
         if let first = try? reading() {
             latest.withLock { $0 = first }
             for warning in first.folderWarnings { notice(warning) }
@@ -103,7 +102,7 @@ package final class DiskWatch: @unchecked Sendable {
         _ files: any FileSystem, _ directory: String, policy: DiskPolicy
     ) throws(DiskError) {
         if try files.freeBytes(directory) >= policy.softBytes / 4 { return }
-        try Ballast(files, directory, size: policy.ballastBytes).giveUp()
+        try Ballast(files, directory).giveUp()
     }
 
     /// How much room there is. Any thread; cheap.
@@ -150,10 +149,8 @@ package final class DiskWatch: @unchecked Sendable {
                 try ballast.giveUp()
                 report.ballastGivenUp += 1
                 notice("the disk is nearly full: the ballast file was given up")
-            case .write where pausedTurns > 0: pausedTurns -= 1
-            case .write:
-                try ballast.write(Self.ballastBytesPerSecond)
-                if ballast.bytes == policy.ballastBytes { notice("the ballast file is whole") }
+            case .resize where pausedTurns > 0: pausedTurns -= 1
+            case .resize(let size): try ballast.resize(to: size)
             }
         } catch {
             pausedTurns = Self.ballastPause
@@ -220,6 +217,8 @@ package final class DiskWatch: @unchecked Sendable {
         let log = store.replicator.logSpace
         let statistics = store.tree.statistics
         report.ballastBytes = ballast.bytes
+        report.rowBytes =
+            statistics.tableBytes + UInt64(statistics.memtableBytes + statistics.frozenBytes)
         let blobBytes = blobs.diskBytes
         report.usedBytes =
             statistics.tableBytes + statistics.obsolete.bytes + log.space.bytes
@@ -260,7 +259,7 @@ package final class DiskWatch: @unchecked Sendable {
             return "the disk has no free inodes, new messages are refused: \(free)"
         case .short:
             return "the disk is nearly full, new messages are refused: \(free), and there must be "
-                + "\(policy.softBytes >> 20) MB beside the ballast"
+                + "\(policy.keptBytes(besideBallast: report.ballastBytes) >> 20) MB"
         case .exhausted: return "the disk is full, erasures alone are taken: \(free)"
         }
     }
@@ -270,6 +269,6 @@ extension DiskPolicy.Reading {
     fileprivate init(_ report: DiskReport) {
         self.init(
             freeBytes: report.freeBytes, ballastBytes: report.ballastBytes,
-            isWaiting: report.isWaiting)
+            rowBytes: report.rowBytes, isWaiting: report.isWaiting)
     }
 }

@@ -278,7 +278,7 @@ extension NodeConfiguration {
     /// So much of the data's disk a backup leaves free. The node takes messages with that much,
     /// even while its ballast is not written.
     package var backupReserveBytes: UInt64 {
-        let (soft, ballast) = (diskPolicy.softBytes, diskPolicy.ballastBytes)
+        let (soft, ballast) = (diskPolicy.softBytes, diskPolicy.ballastBytesMax)
         return max(BackupTerms().reserveBytes, soft + max(soft, ballast))
     }
 }

@@ -8,13 +8,14 @@ import Testing
 /// What is refused and what becomes of the ballast, by how much is free.
 @Suite("Disk policy")
 struct DiskPolicyTests {
-    private static let policy = DiskPolicy(memtableBytes: 1_000, logBytes: 4_000)
+    private static let policy = DiskPolicy(memtableBytes: 1_000, logBytes: 4_000, segmentBytes: 500)
 
     /// A volume with a policy: what others take is given, the ballast comes and goes.
     private struct Volume {
         var policy = DiskPolicyTests.policy
         var capacity: UInt64
         var ballast: UInt64 = 0
+        var rows: UInt64 = 50_000
         var isWaiting = false
 
         func free(_ taken: UInt64) -> UInt64 {
@@ -23,11 +24,13 @@ struct DiskPolicyTests {
 
         mutating func tick(taken: UInt64) -> DiskPolicy.BallastStep {
             let step = policy.take(
-                .init(freeBytes: free(taken), ballastBytes: ballast, isWaiting: isWaiting))
+                .init(
+                    freeBytes: free(taken), ballastBytes: ballast, rowBytes: rows,
+                    isWaiting: isWaiting))
             switch step {
             case .keep: break
             case .giveUp: ballast = 0
-            case .write: ballast = min(policy.ballastBytes, ballast + 3_000)
+            case .resize(let size): ballast = size
             }
             return step
         }
@@ -35,13 +38,13 @@ struct DiskPolicyTests {
 
     @Test("The soft limit has room for memtables and log, the ballast for a merge of level 0")
     func sizes() {
-        #expect(Self.policy.softBytes == 8_000 && Self.policy.ballastBytes == 8_000)
+        #expect(Self.policy.softBytes == 8_000 && Self.policy.ballastBytesMax == 8_000)
     }
 
     @Test("From ample to exhausted and back, step by step")
     func walk() {
         var volume = Volume(capacity: 100_000)
-        for _ in 0..<3 { #expect(volume.tick(taken: 0) == .write) }
+        for step: UInt64 in 1...8 { #expect(volume.tick(taken: 0) == .resize(to: step * 1_000)) }
         #expect(volume.ballast == 8_000 && volume.tick(taken: 0) == .keep)
         /// What others take so that so much is free beside the whole ballast.
         func taken(_ free: UInt64) -> UInt64 { 92_000 - free }
@@ -66,8 +69,38 @@ struct DiskPolicyTests {
         _ = volume.tick(taken: 98_000)
         #expect(volume.policy.room == .short)
         #expect(volume.tick(taken: taken(11_999)) == .keep)
-        #expect(volume.tick(taken: taken(12_000)) == .write)
+        #expect(volume.tick(taken: taken(12_000)) == .resize(to: 1_000))
         #expect(volume.policy.room == .ample)
+    }
+
+    @Test("The ballast is ahead of the rows however fast they grow", arguments: [1, 70, 900])
+    func ahead(pace: UInt64) {
+        var volume = Volume(capacity: 100_000, rows: 0)
+        _ = volume.tick(taken: 0)
+        #expect(volume.ballast == 1_000)
+        while volume.rows < 5_000 {
+            volume.rows += pace
+            _ = volume.tick(taken: 0)
+            #expect(volume.ballast >= min(2 * (volume.rows + pace), 8_000), "\(volume.rows) rows")
+        }
+        #expect(volume.ballast == 8_000)
+    }
+
+    @Test("It grows for as long as messages are taken")
+    func tight() {
+        var volume = Volume(capacity: 16_000)
+        for _ in 0..<8 { _ = volume.tick(taken: 0) }
+        #expect(volume.ballast == 8_000 && volume.policy.room == .ample)
+    }
+
+    @Test("It shrinks when it is far too large, and not with each flush")
+    func shrinks() {
+        var volume = Volume(capacity: 100_000, ballast: 8_000, rows: 1_600)
+        #expect(volume.tick(taken: 0) == .keep)
+        volume.rows = 100
+        #expect(volume.tick(taken: 0) == .resize(to: 1_000))
+        volume = Volume(capacity: 100_000, ballast: 9_000)
+        #expect(volume.tick(taken: 0) == .resize(to: 8_000), "the memory was lowered")
     }
 
     @Test("What waits for room gets the ballast at once, whatever is said to be free")
@@ -79,7 +112,7 @@ struct DiskPolicyTests {
         #expect(volume.policy.room == .short)
         for _ in 0..<5 { #expect(volume.tick(taken: 0) == .keep) }
         volume.isWaiting = false
-        #expect(volume.tick(taken: 0) == .write)
+        #expect(volume.tick(taken: 0) == .resize(to: 1_000))
         #expect(volume.policy.room == .ample)
     }
 
@@ -89,7 +122,7 @@ struct DiskPolicyTests {
         var volume = Volume(capacity: 40_000)
         for _ in 0..<20 {
             let taken = generator.next() % 45_000
-            for _ in 0..<6 { _ = volume.tick(taken: taken) }
+            for _ in 0..<10 { _ = volume.tick(taken: taken) }
             let (room, ballast) = (volume.policy.room, volume.ballast)
             for _ in 0..<10 {
                 #expect(volume.tick(taken: taken) == .keep, "seed \(seed), \(taken) taken")
@@ -108,11 +141,13 @@ struct DiskPolicyTests {
 struct BallastTests {
     private func ballast(_ disk: SimulatedFileSystem) throws -> Ballast {
         try disk.makeDirectory("/data")
-        return try Ballast(disk, "/data", size: 700_000)
+        return try Ballast(disk, "/data")
     }
 
     private func write(_ ballast: Ballast) throws {
-        while ballast.bytes < 700_000 { try ballast.write(300_000) }
+        while ballast.bytes < 700_000 {
+            try ballast.resize(to: min(ballast.bytes + 300_000, 700_000))
+        }
     }
 
     @Test("It takes its room without a write where the file system reserves it")
@@ -137,31 +172,32 @@ struct BallastTests {
         #expect(packed == nil, "it does not fit into less")
         let again = try ballast(disk)
         #expect(again.bytes == 700_000)
+        try again.resize(to: 300_000)
+        #expect(try ballast(disk).bytes == 300_000 && disk.usedBytes < 400_000)
         try again.giveUp()
         #expect(again.bytes == 0 && disk.usedBytes == 0)
-        // Half of one, or one of another size, is none.
-        try again.write(300_000)
-        #expect(try ballast(disk).bytes == 0)
-        disk.setContents("/data/ballast", [1, 2, 3])
+        // One that takes no room is none, nor is what an older release has begun.
+        disk.setContents("/data/ballast", [UInt8](repeating: 0, count: 100_000))
+        disk.setContents("/data/ballast.part", [1, 2, 3])
         #expect(try ballast(disk).bytes == 0)
         #expect(disk.paths.isEmpty)
     }
 
-    @Test("Without room for all of it none is left, and it can be begun again")
+    @Test("Without room to grow it keeps what it has, and grows later")
     func noRoom() throws {
         let disk = SimulatedFileSystem()
         let ballast = try ballast(disk)
         disk.setCapacity(500_000)
-        try ballast.write(300_000)
-        #expect(throws: DiskError.self) { try ballast.write(300_000) }
-        #expect(ballast.bytes == 0 && disk.usedBytes == 0)
+        try ballast.resize(to: 300_000)
+        #expect(throws: DiskError.self) { try ballast.resize(to: 600_000) }
+        #expect(ballast.bytes == 300_000 && disk.contents("/data/ballast")?.count == 300_000)
         disk.setCapacity(1 << 40)
         try write(ballast)
         #expect(disk.contents("/data/ballast")?.count == 700_000)
     }
 
     @Test(
-        "A power cut at any operation of writing or giving up leaves a whole one or none",
+        "A power cut at any operation leaves a ballast that takes the room it claims, or none",
         arguments: [false, true])
     func powerCuts(isReserving: Bool) throws {
         let clean = SimulatedFileSystem()
@@ -183,11 +219,10 @@ struct BallastTests {
                 if !disk.isDown { disk.crash(seed: UInt64(index)) }
                 disk.restart()
                 let found = try ballast(disk)
-                #expect([0, 700_000].contains(found.bytes), "\(index) \(moment)")
-                #expect(disk.contents("/data/ballast.part") == nil, "\(index) \(moment)")
-                if found.bytes > 0, !isReserving {
-                    let bytes = try #require(disk.contents("/data/ballast"))
-                    #expect(bytes.suffix(4).contains { $0 != 0 }, "it was durable as a whole")
+                if found.bytes > 0 {
+                    let file = try disk.open("/data/ballast", .read)
+                    defer { file.close() }
+                    #expect(try file.allocatedBytes() >= found.bytes, "\(index) \(moment)")
                 }
                 try write(found)
                 #expect(disk.contents("/data/ballast")?.count == 700_000)

@@ -5,6 +5,7 @@ import LSMTree
 import NodeFeatures
 import Platform
 import Session
+import ShardStore
 import Simulation
 import Testing
 
@@ -90,10 +91,47 @@ struct DiskTests {
         let stage = try Stage(seed: 1)
         stage.world.pass(.seconds(5))
         let bytes = UInt64(stage.world.files.contents("/magpie/ballast")?.count ?? 0)
-        #expect(bytes == 8 * (256 << 10) / 8)
+        #expect(bytes == 2 * (64 << 10), "two segments of the log")
         #expect(stage.disk.ballastBytes == bytes && stage.disk.room == .ample)
         #expect(stage.disk.usedBytes > bytes && stage.disk.usedBytes <= stage.world.files.usedBytes)
         stage.world.stop()
+    }
+
+    @Test("A ballast of the largest size, as 0.5.0 wrote it, shrinks to what the rows need")
+    func oldBallast() throws {
+        let stage = try Stage(seed: 1) { $0.memoryBudget = 1 << 20 }
+        stage.world.stop()
+        stage.world.files.setContents("/magpie/ballast", [UInt8](repeating: 0, count: 1 << 20))
+        #expect(stage.world.boot())
+        stage.world.pass(.seconds(2))
+        #expect(stage.world.files.contents("/magpie/ballast")?.count == 128 << 10)
+        stage.world.stop()
+    }
+
+    @Test("An idle node gets a burst, then its disk fills: the ballast has room for all rows")
+    func burst() throws {
+        let stage = try Stage(seed: 4) { $0.memoryBudget = 8 << 20 }
+        let (world, files) = (stage.world, stage.world.files)
+        world.pass(.seconds(65))
+        #expect(stage.disk.ballastBytes == 128 << 10)
+        for _ in 0..<30 {
+            for _ in 0..<10 { #expect(stage.send() == nil) }
+            world.pass(.milliseconds(100))
+        }
+        let tree = try #require(world.node).store.tree
+        #expect(tree.statistics.tableBytes == 0 && tree.memtableBytes > 400 << 10)
+        #expect(stage.disk.ballastBytes >= 2 * UInt64(tree.memtableBytes))
+        files.setCapacity(files.usedBytes)
+        #expect(stage.erase(3) == nil)
+        world.pass(.seconds(2))
+        #expect(stage.disk.ballastGivenUp == 1 && stage.send()?.code == .readOnly)
+        try #require(world.call { $0.store.flush(answer: $1) }).get()
+        world.pass(.seconds(30))
+        #expect(tree.statistics.tableBytes > 0 && tree.isQuiet && !stage.disk.isWaiting)
+        world.cutPower(seed: 4)
+        #expect(world.boot(), "\(world.startFailure ?? "")")
+        try stage.check("after a power cut on the full disk")
+        world.stop()
     }
 
     @Test("A disk that fills up: messages are refused, erasures are not; with room it goes on")
@@ -101,7 +139,7 @@ struct DiskTests {
         let stage = try Stage(seed: 2)
         stage.world.pass(.seconds(5))
         let files = stage.world.files
-        files.setCapacity(files.usedBytes + (600 << 10))
+        files.setCapacity(files.usedBytes - stage.disk.ballastBytes + ((256 + 600) << 10))
         #expect(stage.send() == nil)
         let refusal = try #require(stage.fill())
         #expect(refusal.code == .readOnly && refusal.detail.contains("disk is full"))
@@ -197,7 +235,7 @@ struct DiskTests {
         let refusal = try #require(stage.fill())
         #expect(refusal.code == .unavailable && refusal.detail.contains("too many files open"))
         #expect(!node.reports.takesWrites && stage.disk.room == .ample)
-        #expect(stage.disk.ballastBytes == 256 << 10, "room is not what is missing")
+        #expect(stage.disk.ballastBytes >= 128 << 10, "room is not what is missing")
         #expect(stage.world.incidents.value.contains { $0.contains("too many open files") })
         try stage.check("while nothing can be opened")
         stage.world.pass(.seconds(60))
