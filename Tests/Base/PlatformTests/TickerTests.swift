@@ -1,5 +1,5 @@
 import Platform
-import Simulation
+import SimulatedPlatform
 import Synchronization
 import Testing
 
