@@ -130,13 +130,18 @@ package struct Hub {
     ///
     /// - Parameter audience: sorted ascending, without repeats. Costs one look-up per user, or,
     ///   when far more are named than are online, one binary search per online user.
-    package mutating func publish(_ event: @autoclosure () -> SharedEvent, to audience: [UserID]) {
+    /// - Parameter excluded: one of them whose sockets do not hear it.
+    package mutating func publish(
+        _ event: @autoclosure () -> SharedEvent, to audience: [UserID],
+        except excluded: UserID? = nil
+    ) {
         if audience.count > 64, audience.count / 8 > seats.count {
-            for user in onlineUsers() where audience.sortedIndex(of: user) != nil {
+            for user in onlineUsers()
+            where user != excluded && audience.sortedIndex(of: user) != nil {
                 seatReceivers(user)
             }
         } else {
-            for user in audience { seatReceivers(user) }
+            for user in audience where user != excluded { seatReceivers(user) }
         }
         if hasReceivers { collect(event()) }
     }

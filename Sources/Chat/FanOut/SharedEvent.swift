@@ -9,11 +9,14 @@ public import Synchronization
 package final class SharedEvent: Sendable {
     /// What happened.
     package let body: EventBody
+    /// How many ``EventBody/frames`` it has.
+    package let frameCount: Int
     @usableFromInline let encodings: Mutex<((any Sendable)?, (any Sendable)?)> = Mutex((nil, nil))
 
     /// An event that nobody has encoded yet.
     package init(_ body: EventBody) {
         self.body = body
+        frameCount = body.frameCount
     }
 
     /// The encoding number `index`, made by `make` when nobody made it before.
@@ -41,6 +44,10 @@ package enum EventBody: Equatable, Sendable {
     /// A frame for the client: `entry`, `mark`, `typing`, `presence`, `user`, or a `gap` when too
     /// many entries came at once to deliver each.
     case frame(ServerFrame)
+    /// A *run*: marks of a group's members, never none. Each is a `mark` frame, and they may wait.
+    case marks(ConversationID, [MarkView])
+    /// A member of a group is typing: a `typing` frame that may wait.
+    case typingInGroup(ConversationID, UserID)
     /// The user's list has heard of a conversation. No frame: the socket may know of it already.
     case listed(ConversationID, head: EntrySequence)
     /// Events for this socket may have been lost.
@@ -52,8 +59,22 @@ package enum EventBody: Equatable, Sendable {
     /// The node lets go of this socket: it hears nothing more, and its session says why.
     case closed(CloseCode)
 
-    /// The frame that carries the event; nil for those that only the session reads.
-    package var frame: ServerFrame? {
-        if case .frame(let frame) = self { frame } else { nil }
+    /// The frames that carry the event; none for those that only the session reads.
+    package var frames: [ServerFrame] {
+        switch self {
+        case .frame(let frame): [frame]
+        case .marks(let conversation, let marks): marks.map { .mark(conversation, $0) }
+        case .typingInGroup(let conversation, let user): [.typing(conversation, user)]
+        case .listed, .missed, .deviceRevoked, .accountDisabled, .closed: []
+        }
+    }
+
+    /// Their number, without making them.
+    fileprivate var frameCount: Int {
+        switch self {
+        case .frame, .typingInGroup: 1
+        case .marks(_, let marks): marks.count
+        case .listed, .missed, .deviceRevoked, .accountDisabled, .closed: 0
+        }
     }
 }

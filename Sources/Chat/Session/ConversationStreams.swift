@@ -11,6 +11,9 @@ struct ConversationStream {
     var hasLeft = false
     /// The newest of the user's own settings that the client was told.
     var ownRevision: UInt64 = 0
+    /// The user's own marks, as far as the client has said them or was told of them live.
+    var ownDelivered: EntrySequence = 0
+    var ownRead: EntrySequence = 0
     var touched: UInt64 = 0
 }
 

@@ -11,6 +11,8 @@ package struct SessionMoment: Equatable, Sendable {
     package var unsentBytes: Int
     /// When the system last took bytes, by the clock of `nowMs`; `nowMs` when nothing is unsent.
     package var progressMs: Milliseconds
+    /// With a frame of marks: the end of their ``MarkWindow``. Without one they wait by themselves.
+    package var marksDueMs: Milliseconds?
 
     package init(
         nowMs: Milliseconds, wallMs: Milliseconds, unsentBytes: Int, progressMs: Milliseconds
@@ -39,7 +41,7 @@ package struct QuestionToken: Hashable, Sendable {
 package enum SessionAction: Sendable {
     /// Encodes a frame for this socket alone; `id` is the request's, repeated in the answer.
     case send(ServerFrame, id: String?)
-    /// Writes the event's shared encoding; its ``EventBody/frame`` is never nil.
+    /// Writes the event's shared encoding; it has ``EventBody/frames``.
     case sendShared(SharedEvent)
     /// Asks the node; the answer comes back to ``SessionMachine/answered(_:_:at:)``.
     case ask(SessionQuestion, QuestionToken)

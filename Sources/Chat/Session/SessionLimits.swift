@@ -29,8 +29,14 @@ package struct SessionLimits: Equatable, Sendable {
     package var marks = 256
     /// Coalesced marks proposed at a time.
     package let marksPerFlush = 64
-    /// Marks of one conversation within this time become one command.
+    /// So long a client's marks wait at most. Those of one conversation become one command.
     package let markMs: Milliseconds = 250
+    /// So long a group's marks, and the echo of the client's own, wait for another frame.
+    package let deferredMarkMs: Milliseconds = 1_000
+    /// The same for typing in a group.
+    package let deferredTypingMs: Milliseconds = 500
+    /// When so many frames wait in that way, they leave at once.
+    package let deferredFrames: Int = 256
     /// How long an answer waits for the entries before it, and a list's news for theirs.
     package let reorderMs: Milliseconds = 300
     /// Conversations in one `watch`.

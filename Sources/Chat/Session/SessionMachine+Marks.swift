@@ -1,7 +1,7 @@
 import ChatModel
 
-/// A client's own marks on their way to the node: those of one conversation within
-/// ``SessionLimits/markMs`` become one command.
+/// A client's own marks on their way to the node: those of one conversation within a
+/// ``MarkWindow`` become one command.
 extension SessionMachine {
     struct MarkBatch {
         var ids: [String]
@@ -25,7 +25,17 @@ extension SessionMachine {
             return
         }
         if let id { markIDs.append(id) }
-        if markDueMs == nil { markDueMs = moment.nowMs &+ bounds.markMs }
+        if markDueMs == nil { markDueMs = moment.marksDueMs ?? moment.nowMs &+ bounds.markMs }
+        for mark in marks { expectEcho(of: mark) }
+    }
+
+    /// The client is in no hurry to hear what it has said itself. The node clamps marks to the
+    /// head, so a seq beyond that must not cover what other devices read later.
+    private mutating func expectEcho(of mark: MarkRequest) {
+        guard let user = identity?.user else { return }
+        let head = streams[mark.conversation].announced
+        let (delivered, read) = (min(mark.delivered ?? 0, head), min(mark.read ?? 0, head))
+        learnOwn(MarkView(user: user, delivered: delivered, read: read), in: mark.conversation)
     }
 
     /// Merges by maximum; false, and nothing merged, when more conversations would wait than may.
@@ -66,9 +76,12 @@ extension SessionMachine {
             for id in ids { send(.done, id: id) }
             return
         }
-        let number = nextMarkBatch
-        nextMarkBatch &+= 1
-        markBatches[number] = MarkBatch(ids: ids, remaining: batch.count, failure: nil)
+        var number: UInt64?
+        if !ids.isEmpty {
+            number = nextMarkBatch
+            markBatches[nextMarkBatch] = MarkBatch(ids: ids, remaining: batch.count, failure: nil)
+            nextMarkBatch &+= 1
+        }
         for request in batch {
             ask(.submit(.mark(request), identity), .mark(batch: number, request))
         }
@@ -80,25 +93,25 @@ extension SessionMachine {
         guard !markRequests.isEmpty, let identity else { return }
         for request in markRequests
         where conversation == nil || request.conversation == conversation {
-            let number = nextMarkBatch
-            nextMarkBatch &+= 1
-            markBatches[number] = MarkBatch(ids: [], remaining: 1, failure: nil)
-            ask(.submit(.mark(request), identity), .mark(batch: number, request))
+            ask(.submit(.mark(request), identity), .mark(batch: nil, request))
         }
         markRequests.removeAll { conversation == nil || $0.conversation == conversation }
     }
 
     mutating func handleMarkResult(
-        _ answer: SessionAnswer, _ number: UInt64, _ request: MarkRequest
+        _ answer: SessionAnswer, _ number: UInt64?, _ request: MarkRequest
     ) {
-        guard var batch = markBatches[number] else { return }
-        batch.remaining -= 1
-        switch answer {
-        case .result(.refused(let error)), .failure(let error):
-            batch.failure = batch.failure ?? error
-            retryMark(request, after: error, isAnswered: !batch.ids.isEmpty)
-        default: break
+        let failure: ServiceError? =
+            switch answer {
+            case .result(.refused(let error)), .failure(let error): error
+            default: nil
+            }
+        guard let number, var batch = markBatches[number] else {
+            if let failure { retryMark(request, after: failure) }
+            return
         }
+        batch.remaining -= 1
+        batch.failure = batch.failure ?? failure
         markBatches[number] = batch
         guard batch.remaining == 0 else { return }
         markBatches[number] = nil
@@ -106,10 +119,8 @@ extension SessionMachine {
     }
 
     /// Nobody hears of a mark without id that fails, so the session tries it again itself.
-    private mutating func retryMark(
-        _ request: MarkRequest, after error: ServiceError, isAnswered: Bool
-    ) {
-        guard error.isPassing, !isAnswered, merge([request]) else { return }
+    private mutating func retryMark(_ request: MarkRequest, after error: ServiceError) {
+        guard error.isPassing, merge([request]) else { return }
         let retryMs = max(1_000, min(error.retryAfterMs ?? 1_000, 60_000))
         markDueMs = max(markDueMs ?? 0, moment.nowMs &+ retryMs)
     }

@@ -23,13 +23,15 @@ extension SessionMachine {
 
     mutating func send(_ frame: ServerFrame, id: String? = nil, bytes: Int = WireSize.small) {
         guard stage != .closed else { return }
+        sendDeferred()
         unsentEstimate += bytes
         actions.append(.send(frame, id: id))
     }
 
     mutating func sendShared(_ event: SharedEvent) {
-        guard stage != .closed, case .frame(let frame) = event.body else { return }
-        unsentEstimate += WireSize.of(frame)
+        guard stage != .closed else { return }
+        sendDeferred()
+        unsentEstimate += WireSize.of(event.body)
         actions.append(.sendShared(event))
     }
 
@@ -72,6 +74,7 @@ extension SessionMachine {
         knownMarks.removeAll()
         gaps = PendingGaps()
         heldAnswers = []
+        deferred = Deferred()
         resume = nil
         markRequests = []
         markIDs = []

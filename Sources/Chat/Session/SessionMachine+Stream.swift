@@ -42,6 +42,9 @@ extension SessionMachine {
         switch event.body {
         case .frame(.gap(let conversation, let head)): deliver(head, of: conversation, event)
         case .frame(.mark(let conversation, let mark)): deliver(mark, in: conversation, event)
+        case .marks(let conversation, let marks): deliver(marks, in: conversation, event)
+        case .typingInGroup:
+            if !dropsEphemeral { sendLater(event, within: bounds.deferredTypingMs) }
         case .frame(.mine(let conversation, let own)):
             if isCollapsing {
                 hasMissed = true
@@ -68,9 +71,10 @@ extension SessionMachine {
             if !isOverflowing, resume?.hold(event, max: bounds.heldEvents) == true { return }
             collapse(entry.conversation, entry.seq)
         case .frame(.gap(let conversation, let head)): collapse(conversation, head)
-        case .frame(.mark), .frame(.mine):
+        case .frame(.mark), .marks, .frame(.mine):
             if resume?.hold(event, max: bounds.heldEvents) != true { hasMissed = true }
-        case .frame, .deviceRevoked, .accountDisabled, .closed, .listed, .missed: break
+        case .frame, .typingInGroup, .deviceRevoked, .accountDisabled, .closed, .listed, .missed:
+            break
         }
     }
 
@@ -140,17 +144,6 @@ extension SessionMachine {
         }
         announceAllGaps()
         return true
-    }
-
-    private mutating func deliver(
-        _ mark: MarkView, in conversation: ConversationID, _ event: SharedEvent
-    ) {
-        if streams[conversation].hasLeft { return }
-        if isCollapsing {
-            hasMissed = true
-        } else if knownMarks.learn(conversation, mark) {
-            sendShared(event)
-        }
     }
 
     /// A list hears of a conversation later than its members' sockets, so a socket that opened in

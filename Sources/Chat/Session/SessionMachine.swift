@@ -35,7 +35,8 @@ package struct SessionMachine {
         case submit(Submission)
         /// The entry came by fan-out and was answered with it.
         case answeredSubmit
-        case mark(batch: UInt64, MarkRequest)
+        /// Marks have a batch only if an id waits for their answer.
+        case mark(batch: UInt64?, MarkRequest)
         case pull(id: String?, PageAnchor)
         indirect case search(id: String?, SearchQuery)
         case watch(id: String?)
@@ -94,6 +95,7 @@ package struct SessionMachine {
     var knownMarks: KnownMarks
     var gaps = PendingGaps()
     var heldAnswers: [HeldAnswer] = []
+    var deferred: Deferred = Deferred()
     var resume: ResumeState?
 
     var markRequests: [MarkRequest] = []
@@ -210,6 +212,7 @@ package struct SessionMachine {
         flushDueGaps()
         flushDueAnswers()
         flushDueMarks()
+        if moment.nowMs >= deferred.dueMs { sendDeferred() }
         releaseEmptyTables()
         return finish()
     }
@@ -245,7 +248,7 @@ package struct SessionMachine {
         } else {
             deadline = min(deadline, openedMs &+ bounds.authMs)
         }
-        deadline = min(deadline, gaps.earliestDueMs ?? .max, markDueMs ?? .max)
+        deadline = min(deadline, gaps.earliestDueMs ?? .max, markDueMs ?? .max, deferred.dueMs)
         for index in heldAnswers.indices { deadline = min(deadline, heldAnswers[index].dueMs) }
         if moment.unsentBytes > 0 {
             deadline = min(deadline, moment.progressMs &+ facts.limits.stalledMs)

@@ -1,4 +1,5 @@
 package import ChatModel
+package import FanOut
 
 /// Estimates of encoded sizes, in bytes: what the session must know of a backlog between two
 /// reports of the true one. JSON's escapes can make text longer, up to six times.
@@ -33,11 +34,12 @@ package enum WireSize {
     }
 
     /// The estimate for an event.
-    package static func of(_ frame: ServerFrame) -> Int {
-        switch frame {
-        case .entry(let entry): of(entry)
-        case .user(let user): 320 + user.displayName.utf8.count
-        case .mine(_, let own): of(own)
+    package static func of(_ event: EventBody) -> Int {
+        switch event {
+        case .frame(.entry(let entry)): of(entry)
+        case .frame(.user(let user)): 320 + user.displayName.utf8.count
+        case .frame(.mine(_, let own)): of(own)
+        case .marks(_, let marks): marks.count * small
         default: small
         }
     }

@@ -79,7 +79,7 @@ struct RemoteSockets {
 
     mutating func take(_ delivery: Delivery) {
         switch delivery.event.body {
-        case .frame, .listed, .missed: queue.append(delivery)
+        case .frame, .marks, .typingInGroup, .listed, .missed: queue.append(delivery)
         case .deviceRevoked(let device): end(delivery.slots, .deviceRevoked) { $0.device == device }
         case .accountDisabled(let user): end(delivery.slots, .accountDisabled) { $0.user == user }
         case .closed(let code): end(delivery.slots, code) { _ in true }

@@ -61,7 +61,9 @@ private struct FakeNode {
         reads[number] = EntrySequence(logs[number].count)
         let mark = MarkView(user: Make.bob, delivered: reads[number], read: reads[number])
         touch(number)
-        return [.frame(.mark(Self.conversation(number), mark))]
+        // The first two are direct conversations.
+        let conversation = Self.conversation(number)
+        return [number < 2 ? .frame(.mark(conversation, mark)) : .marks(conversation, [mark])]
     }
 
     func changes(since: FeedPosition, after last: ConversationID?, max: Int) -> FeedChanges {

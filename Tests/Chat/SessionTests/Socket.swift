@@ -36,7 +36,7 @@ struct Socket {
             switch action {
             case .send(let frame, let id): frames.append((frame, id))
             case .sendShared(let event):
-                if let frame = event.body.frame { frames.append((frame, nil)) }
+                for frame in event.body.frames { frames.append((frame, nil)) }
             case .ask(let question, let token): questions.append((question, token))
             case .tell(let notice): notices.append(notice)
             case .close(let code, _): closed = code

@@ -1,4 +1,5 @@
 import ChatModel
+import FanOut
 import Synchronization
 import Testing
 import WebSocketCodec
@@ -79,6 +80,23 @@ struct SocketTests {
             #expect(entry.contains("Grüße 🐦"))
             #expect(!entry.contains("\"id\""))
             for connection in [ada, bob] { connection.close() }
+        }
+    }
+
+    @Test("a run of marks reaches the client as one frame for each, without another to take it")
+    func runOfMarks() async throws {
+        try await withGateway { gateway in
+            let ada = try await gateway.session("ada")
+            let users = (0..<100).map { UserID(high: 1, low: $0) }
+            let marks = users.map { MarkView(user: $0, delivered: 7, read: 6) }
+            gateway.node.publish(.marks(FakeNode.conversation, marks))
+            for user in users {
+                let expected =
+                    #"{"mark":{"conversation":"\#(FakeNode.conversation)","user":"\#(user)","#
+                    + #""delivered":"7","read":"6"}}"#
+                #expect(try await ada.message() == .text(expected))
+            }
+            ada.close()
         }
     }
 

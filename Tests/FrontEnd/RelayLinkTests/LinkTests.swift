@@ -37,6 +37,19 @@ import Testing
         #expect(bench.heard == [.event(news, Array(1...100))])
     }
 
+    @Test("A group's marks cross as one run, and its typing as one that may wait")
+    func group() throws {
+        let bench = try LinkBench(sockets: 3)
+        let users = (1...100).map { LinkBench.identity($0).user }
+        let run = EventBody.marks(room, users.map { MarkView(user: $0, delivered: 300, read: 2) })
+        bench.publish(run, .typingInGroup(room, users[0]))
+        try bench.carry()
+        #expect(
+            bench.heard == [
+                .event(run, [1, 2, 3]), .event(.typingInGroup(room, users[0]), [1, 2, 3]),
+            ])
+    }
+
     @Test("A socket acts as whom it has proved, and without a proof as nobody")
     func identities() throws {
         let bench = try LinkBench(sockets: 2)

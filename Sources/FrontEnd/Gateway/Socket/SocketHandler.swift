@@ -262,7 +262,11 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
         do throws(RejectedFrame) {
             let bytes = payload.readableBytesUInt8Span
             let frame = try ClientFrameDecoder.decode(bytes, encoding, facts.limits)
-            perform(machine.received(frame, at: moment()))
+            var moment = moment()
+            if case .mark(let marks) = frame.body {
+                moment.marksDueMs = loop.markWindow.join(marks: marks.count, at: loop.nowMs)
+            }
+            perform(machine.received(frame, at: moment))
         } catch {
             perform(machine.receivedMalformed(.invalid(id: error.id, error.error), at: moment()))
         }
@@ -350,7 +354,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
             guard markDirty() else { return }
             loop.withPayload(of: frame, id: id, encoding) { output.write(encoding.opcode, $0) }
         case .sendShared(let event):
-            if let frame = loop.frame(of: event, encoding) { write(frame) }
+            write(loop.frames(of: event, encoding), count: event.frameCount)
         case .ask(let question, let token): ask(question, token)
         case .tell(let notice): loop.node.tell(notice, from: endpoint)
         case .close(let code, _):
@@ -373,8 +377,8 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     /// The flush comes at the end of the turn.
-    private func write(_ frame: ByteBuffer) {
-        if markDirty() { output.write(frame) }
+    private func write(_ frames: ByteBuffer, count: Int = 1) {
+        if markDirty() { output.write(frames, count: count) }
     }
 
     /// False when nothing can be written any more.

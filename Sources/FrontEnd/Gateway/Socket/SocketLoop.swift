@@ -87,6 +87,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private var isStopping = false
     /// An empty list that sessions use in turn for their actions.
     var spareActions: [SessionAction] = []
+    var markWindow: MarkWindow = MarkWindow()
     /// Jitter of waits.
     var jitter: SplitMix64
     /// The encoding that the last shared event of each kind got, so that a run over many sockets
@@ -171,8 +172,8 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     func countRefused() { refusedCount.wrappingAdd(1, ordering: .relaxed) }
 
-    func countSent(bytes: Int) {
-        sentCount.wrappingAdd(1, ordering: .relaxed)
+    func countSent(frames: Int, bytes: Int) {
+        sentCount.wrappingAdd(UInt64(frames), ordering: .relaxed)
         sentBytes.wrappingAdd(UInt64(bytes), ordering: .relaxed)
     }
 
@@ -376,16 +377,25 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         }
     }
 
-    /// The event as a whole frame, made once per event and encoding for all loops.
-    func frame(of event: SharedEvent, _ encoding: WireEncoding) -> ByteBuffer? {
+    /// The event as whole frames, made once per event and encoding for all loops.
+    func frames(of event: SharedEvent, _ encoding: WireEncoding) -> ByteBuffer {
         let index = encoding == .json ? 0 : 1
         if let last = lastShared[index], last.event === event { return last.frame }
-        guard case .frame(let body) = event.body else { return nil }
-        let frame = event.encoding(index) {
-            withPayload(of: body, id: nil, encoding) { WebSocketFrame.encode(encoding.opcode, $0) }
-        }
+        let frame = event.encoding(index) { encode(event.body, encoding) }
         lastShared[index] = (event, frame)
         return frame
+    }
+
+    private func encode(_ event: EventBody, _ encoding: WireEncoding) -> ByteBuffer {
+        var buffer = ByteBuffer()
+        func append(_ frame: ServerFrame) {
+            withPayload(of: frame, id: nil, encoding) {
+                WebSocketFrame.append(encoding.opcode, $0, to: &buffer)
+            }
+        }
+        // The usual event needs no list.
+        if case .frame(let frame) = event { append(frame) } else { event.frames.forEach(append) }
+        return buffer
     }
 
     /// Encodes a frame into the loop's buffer, and lends the bytes.

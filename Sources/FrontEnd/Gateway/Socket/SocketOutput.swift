@@ -15,6 +15,8 @@ import WebSocketCodec
 final class SocketOutput {
     /// The most that one TLS record holds.
     private static let gatheredBytesMax: Int = 16 << 10
+    /// A longer shared buffer, such as a run of marks, is not copied to add a frame to it.
+    private static let sharedBytesMax: Int = 4 << 10
     private static let trustedBytesMax: Int = 16 << 10
     private static let trustMs: Milliseconds = 1_000
 
@@ -24,6 +26,8 @@ final class SocketOutput {
     var context: ChannelHandlerContext?
     private let loop: SocketLoop
     private var gathered: ByteBuffer?
+    /// Bytes of `gathered` that other sockets may have too, and that adding to it would copy.
+    private var sharedBytes: Int = 0
     /// Bytes that the channel has got, has got with a flush, and is known to have passed on.
     private var handedBytes: Int = 0
     private var flushedBytes: Int = 0
@@ -42,25 +46,28 @@ final class SocketOutput {
         return (handedBytes &- sentBytes &+ (gathered?.readableBytes ?? 0), progressMs)
     }
 
-    /// Adds a frame that other sockets may have too. A slow reader keeps it by reference.
-    func write(_ frame: ByteBuffer) {
-        guard begin(frame.readableBytes) else { return }
-        if case .some = gathered, !isBehind, loop.mayCopy(frame.readableBytes) {
-            gathered?.writeImmutableBuffer(frame)
+    /// Adds frames that other sockets may have too. A slow reader keeps them by reference.
+    func write(_ frames: ByteBuffer, count: Int) {
+        guard begin(frames.readableBytes, frames: count) else { return }
+        if case .some = gathered, !isBehind, sharedBytes <= Self.sharedBytesMax,
+            loop.mayCopy(frames.readableBytes)
+        {
+            gathered?.writeImmutableBuffer(frames)
+            sharedBytes = 0
         } else {
             handOver()
-            gathered = frame
+            (gathered, sharedBytes) = (frames, frames.readableBytes)
         }
     }
 
     /// Adds a frame with this payload.
     func write(_ opcode: WebSocketOpcode, _ payload: Span<UInt8>) {
         let header = WebSocketFrame.headerBytes(payloadBytes: payload.count, isMasked: false)
-        guard begin(header + payload.count) else { return }
+        guard begin(header + payload.count, frames: 1) else { return }
         var buffer =
             gathered.take() ?? ByteBufferAllocator().buffer(capacity: header + payload.count)
         WebSocketFrame.append(opcode, payload, to: &buffer)
-        gathered = buffer
+        (gathered, sharedBytes) = (buffer, 0)
     }
 
     /// Sends what was written.
@@ -76,11 +83,11 @@ final class SocketOutput {
         }
     }
 
-    /// Makes room for a frame; false when the connection is gone.
-    private func begin(_ bytes: Int) -> Bool {
+    /// Makes room for frames; false when the connection is gone.
+    private func begin(_ bytes: Int, frames: Int) -> Bool {
         guard context != nil else { return false }
         look()
-        loop.countSent(bytes: bytes)
+        loop.countSent(frames: frames, bytes: bytes)
         if gathered?.readableBytes ?? 0 > Self.gatheredBytesMax - bytes { handOver() }
         return true
     }

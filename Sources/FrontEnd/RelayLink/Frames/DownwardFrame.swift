@@ -27,7 +27,7 @@ package enum DownwardFrame: Equatable, Sendable {
     var estimatedBytes: Int {
         switch self {
         case .answer(_, let answer): WireSize.of(answer)
-        case .event(let body, let sockets): WireSize.of(body.frame ?? .done) + 8 * sockets.count
+        case .event(let body, let sockets): WireSize.of(body) + 8 * sockets.count
         case .welcome, .missed: 0
         }
     }

@@ -82,8 +82,23 @@ package struct DownwardReader: Sendable {
                 throw invalid("close code", reader)
             }
             return .closed(code)
+        case 5: return .marks(try reader.readID(), try readMarks(&reader))
+        case 6: return .typingInGroup(try reader.readID(), try reader.readID())
         default: throw invalid("kind of event", reader)
         }
+    }
+
+    private func readMarks(_ reader: inout ByteReader) throws -> [MarkView] {
+        let count = try reader.readCount(max: reader.remaining)
+        guard count > 0 else { throw invalid("number of marks", reader) }
+        var marks: [MarkView] = []
+        for _ in 0..<count {
+            marks.append(
+                MarkView(
+                    user: try reader.readID(), delivered: try reader.readVarint(),
+                    read: try reader.readVarint()))
+        }
+        return marks
     }
 
     private func readEmbedded(_ reader: inout ByteReader) throws -> ServerFrame? {

@@ -82,6 +82,14 @@ package struct DownwardWriter {
         case .closed(let code):
             writer.write(UInt8(4))
             writer.write(fixed: code.rawValue)
+        case .marks(let conversation, let marks):
+            writer.write(kind: 5, conversation, UInt64(marks.count))
+            for mark in marks {
+                mark.user.write(to: &writer)
+                writer.write(varint: mark.delivered)
+                writer.write(varint: mark.read)
+            }
+        case .typingInGroup(let conversation, let user): writer.write(kind: 6, conversation, user)
         case .deviceRevoked, .accountDisabled:
             preconditionFailure("the node ends such sockets itself, and says closed")
         }

@@ -85,9 +85,11 @@ extension Switchboard {
 
     /// The members of a small conversation hear it, of a large one those who watch it.
     func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
-        let event = SharedEvent(.frame(.typing(conversation, user)))
+        let isPair = audience?.isPair == true
+        let event = SharedEvent(
+            isPair ? .frame(.typing(conversation, user)) : .typingInGroup(conversation, user))
         if let audience {
-            hub.publish(event, to: audience.removing(user).members)
+            hub.publish(event, to: audience.members, except: user)
         } else {
             hub.publish(event, toWatchersOf: conversation, except: user)
         }

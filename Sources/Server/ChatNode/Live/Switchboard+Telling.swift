@@ -12,10 +12,21 @@ extension Switchboard {
     /// and how far the conversation has come: everybody hearing of everybody would be the square.
     private static let joiningMax = 8
 
-    /// Tells of what one entry of the log did, in its order.
+    /// Tells of what one entry of the log did, in its order. Only marks pass each other, to form
+    /// runs. No run outlasts the call, so the node's position never comes before one.
     func publish(_ events: [Event]) {
+        var runs = MarkRuns()
         var next = 0
         while next < events.count {
+            if case .mark(let conversation, let mark, let audience) = events[next] {
+                if let audience, !audience.isPair {
+                    runs.add(mark, in: conversation, for: audience.members)
+                    next += 1
+                    continue
+                }
+            } else if !runs.isEmpty {
+                for run in runs.take() { tell(run) }
+            }
             let joining = Self.joining(in: events[next]).map { place in
                 events[next...].prefix { Self.joining(in: $0) == place }
             }
@@ -29,6 +40,7 @@ extension Switchboard {
                 next += 1
             }
         }
+        if !runs.isEmpty { for run in runs.take() { tell(run) } }
     }
 
     func noteRemote(_ events: [Event]) {
@@ -66,9 +78,20 @@ extension Switchboard {
         case .mark(let id, let mark, _): (conversation, author) = (id, mark.user)
         default: return
         }
-        let told = Int(hub.deliveredCount &- before)
+        charge(author, in: conversation, told: Int(hub.deliveredCount &- before))
+    }
+
+    private func charge(_ author: UserID, in conversation: ConversationID, told: Int) {
         busyConversations.note(conversation, deliveries: told)
         if told > 0, author != .server { shares.charge(.user(author), WorkShares.telling * told) }
+    }
+
+    /// The members who have a mark in a run share its cost.
+    private func tell(_ run: MarkRuns.Run) {
+        let before = hub.deliveredCount
+        hub.publish(SharedEvent(.marks(run.conversation, run.marks)), to: run.audience)
+        let share = (Int(hub.deliveredCount &- before) + run.marks.count - 1) / run.marks.count
+        for mark in run.marks { charge(mark.user, in: run.conversation, told: share) }
     }
 
     private func tell(_ event: Event) {
@@ -122,4 +145,10 @@ extension Switchboard {
             publish(PresenceView(user: user, state: .offline, lastSeenMs: nil))
         }
     }
+}
+
+extension Audience {
+    /// Two people hear each other's marks and typing at once, as in a direct conversation. So do
+    /// the members of a group of whom a source names only two, since the others are elsewhere.
+    var isPair: Bool { members.count <= 2 }
 }

@@ -82,11 +82,11 @@ final class LinkChecker: SocketPort, DeliveryLoop, @unchecked Sendable {
         switch try? DownwardReader(keepingLinksIn: SignedURLs()).decode(bytes).frame {
         case .answer(_, .feedPosition(let position)):
             promisedCount = max(promisedCount, positions[position.token] ?? 0)
-        case .event(.frame(let frame), let sockets):
+        case .event(let body, let sockets) where !body.frames.isEmpty:
             if let socket = sockets.first(where: { entitled[$0] == nil }) {
                 verdict.fail(.relays, "an event crosses for socket \(socket), which has ended")
             }
-            guard let place = Place(ofMessage: .frame(frame)) else { return }
+            guard let place = Place(ofMessage: body) else { return }
             marks.reach(.relayed)
             guard let number = waiting.removeValue(forKey: place) else {
                 return verdict.fail(.relays, "seq \(place.seq) crosses a second time")

@@ -49,7 +49,7 @@ final class SocketHost: DeliveryLoop, @unchecked Sendable {
         lane.submit { [self] in
             // As an event loop with a full inbox does, now and then.
             batchCount += 1
-            guard batchCount % 97 != 0 || batch.contains(where: { $0.event.body.frame == nil })
+            guard batchCount % 97 != 0 || batch.contains(where: { $0.event.frameCount == 0 })
             else {
                 let missed = SharedEvent(.missed)
                 for slot in sockets.keys.sorted() { sockets[slot]?.delivered(missed) }
@@ -116,7 +116,7 @@ final class ServerSocket: @unchecked Sendable {
         for action in actions where !isOver {
             switch action {
             case .send(let frame, let id): client.send(frame, id)
-            case .sendShared(let event): if let frame = event.body.frame { client.send(frame, nil) }
+            case .sendShared(let event): for frame in event.body.frames { client.send(frame, nil) }
             case .ask(let question, let token):
                 let (host, slot) = (host, slot)
                 node.ask(question, from: endpoint) { answer in
