@@ -52,14 +52,19 @@ extension Applier {
         }
         if after.read != before.read || threadsRead != before.threadsRead {
             after.threads = nil
-            if threadsRead < after.read,
-                try ReplyRuns(rows, conversation)?.count(after: threadsRead, upTo: after.read) ?? 0
-                    > 0
+            if threadsRead < after.read, let runs = try ReplyRuns(rows, conversation),
+                try runs.hasAny(after: threadsRead, upTo: after.read)
             {
                 after.threads = .init(read: threadsRead, settled: max(before.settled, threadsRead))
                 // A reply that was unread before still is, so there is no need to look for it.
                 if before.settled == before.read {
-                    try settle(&after, of: user, in: conversation, head)
+                    if level.settlesWithoutSearch,
+                        try !runs.hasAny(after: before.read, upTo: after.read)
+                    {
+                        after.threads?.settled = after.read
+                    } else {
+                        try settle(&after, of: user, in: conversation, head)
+                    }
                 }
             }
         }

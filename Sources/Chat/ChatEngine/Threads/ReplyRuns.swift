@@ -46,6 +46,12 @@ struct ReplyRuns<View: RowView> {
         return high - min(low, high)
     }
 
+    /// Whether that count is above 0. It reads no row if the range reaches the newest run.
+    func hasAny(after first: EntrySequence, upTo last: EntrySequence) throws -> Bool {
+        try first < last
+            && (newest.seqs.overlaps((first + 1)...last) || count(after: first, upTo: last) > 0)
+    }
+
     func contains(_ seq: EntrySequence) throws -> Bool { try run(from: seq).seqs.contains(seq) }
 
     /// The first `limit` runs that reach into a range, from its beginning or from its end.

@@ -14,6 +14,8 @@ extension ShardLevel {
     package var keepsDeviceSecrets: Bool { isNewest }
     /// Wrong codes for turning a second factor off are counted apart.
     package var countsCodesApart: Bool { isNewest }
+    /// A mark that passes no hidden reply does not look for unread ones.
+    package var settlesWithoutSearch: Bool { isNewest }
     /// The meta shard keeps the settings of each node.
     package var sharesSettings: Bool { isNewest }
     /// A node answers roll calls.

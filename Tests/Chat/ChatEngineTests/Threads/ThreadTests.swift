@@ -130,6 +130,28 @@ import Testing
         #expect(try rowsRead(afterMore: 10) == rowsRead(afterMore: 9_990))
     }
 
+    @Test("A mark that passes no reply reads as many rows as in a group without threads")
+    mutating func usualMark() throws {
+        func rowsRead() throws -> Int {
+            let change = MarkChange.conversation(delivered: 0, read: .max)
+            try world.mark(change, by: cleo, in: group)
+            _ = try world.write(by: ann, to: group)
+            let (rows, mark) = (
+                CountedRows(world.rows), Command.markPart(conversation: group, user: cleo, change)
+            )
+            var engine = ChatEngine(shard: 3, limits: world.limits)
+            _ = try engine.apply(
+                CommandBatch(stampMs: world.nowMs, level: .newest, [mark]), view: rows)
+            return rows.count
+        }
+        let without = try rowsRead()
+        for _ in 0..<3 {
+            let other = try world.write(by: ann, to: group)
+            try world.reply(to: other, by: ben, in: group)
+        }
+        #expect(try rowsRead() == without)
+    }
+
     @Test("A reply writes as many rows for 50 followers as for two")
     mutating func followers() throws {
         func writes() throws -> Int {
