@@ -199,13 +199,13 @@ struct SearchRun {
     }
 
     /// Finds the terms that are similar to some words.
-    mutating func findSimilar(_ words: inout [SimilarWords]) throws {
-        work /= 2
+    mutating func findSimilar(_ words: inout [SimilarWords], onlyTypos: Bool) throws {
         // Where the asker has left, the index has edits that they may not read. Such a word would
         // take the place of another, and so confirm a guess.
         let left = Set(former.keys.map { SearchID($0) })
         let spans = (filter.spans ?? []).filter { !left.contains($0.conversation) }
-        try snapshot.findSimilar(&words, within: spans, workMax: work)
+        work -= try snapshot.findSimilar(
+            &words, within: spans, onlyTypos: onlyTypos, workMax: work / 2)
     }
 
     /// The newest hit of an expression. All tries share the work and the time of one search.

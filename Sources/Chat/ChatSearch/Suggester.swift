@@ -70,14 +70,29 @@ struct Suggester {
         }
         guard unknown.count <= Self.replacedMax else { return Suggestion() }
         if unknown.isEmpty, !dropped.isEmpty, let found = try attempt(dropped) { return found }
-        let tries = try joins() + tries(unknown: unknown, telling: telling)
-        for changes in tries.prefix(Self.triesMax) {
+        // The likeliest try nearly always mends one typo in each word. Such terms are quick to
+        // find, so the pass over all terms waits until that try has failed.
+        let joins = try joins()
+        let near = try tries(unknown: unknown, telling: telling, onlyTypos: true)
+        let first = joins + near.prefix(unknown.isEmpty ? .max : 1)
+        if let found = try attempt(first.prefix(Self.triesMax), dropping: dropped) { return found }
+        guard !unknown.isEmpty else { return Suggestion() }
+        let all = try joins + tries(unknown: unknown, telling: telling, onlyTypos: false)
+        let rest = all.prefix(Self.triesMax).dropFirst(first.count)
+        return try attempt(rest, dropping: dropped) ?? Suggestion()
+    }
+
+    /// The first of some tries that has a hit, with the filler words or without them.
+    private mutating func attempt(_ tries: ArraySlice<Changes>, dropping dropped: Changes) throws
+        -> Suggestion?
+    {
+        for changes in tries {
             if let found = try attempt(changes) { return found }
             if !dropped.isEmpty, let found = try attempt(changes.merging(dropped) { $1 }) {
                 return found
             }
         }
-        return Suggestion()
+        return nil
     }
 
     /// Joins two words where a message has them as one.
@@ -91,17 +106,18 @@ struct Suggester {
     }
 
     /// Replaces all unknown words. Without any, one of the others may be a typo of another word.
-    private mutating func tries(unknown: [Int], telling: [Int]) throws -> [Changes] {
+    private mutating func tries(unknown: [Int], telling: [Int], onlyTypos: Bool) throws
+        -> [Changes]
+    {
         let suspects = (unknown.isEmpty ? telling : unknown).compactMap { number in
             SimilarWords(typed: word(number)).map { (number: number, similar: $0) }
         }.prefix(Self.replacedMax)
         guard !suspects.isEmpty, suspects.count >= unknown.count else { return [] }
         var similar = suspects.map(\.similar)
-        try run.findSimilar(&similar)
+        try run.findSimilar(&similar, onlyTypos: onlyTypos)
         var tries: [Changes] = unknown.isEmpty ? [] : [[:]]
         for (number, similar) in zip(suspects.map(\.number), similar) {
-            let texts = try similar.replacements(onlyTypos: unknown.isEmpty)
-                .compactMap { try text(of: $0) }
+            let texts = try similar.replacements.compactMap { try text(of: $0) }
             if unknown.isEmpty {
                 tries += texts.map { [number: $0] }
             } else {

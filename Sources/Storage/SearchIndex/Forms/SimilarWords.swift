@@ -5,7 +5,7 @@
 /// message before it shows a term.
 package struct SimilarWords: Sendable {
     /// How a term relates to the word, the likeliest first.
-    private enum Relation: Comparable { case oneTypo, longer, part, twoTypos }
+    enum Relation { case oneTypo, longer, part, twoTypos }
 
     /// Terms that are kept of each relation but the parts.
     private static let keptMax: Int = 256
@@ -13,21 +13,21 @@ package struct SimilarWords: Sendable {
 
     /// The term of what was typed.
     package let word: [UInt8]
-    private let letters: [UInt32]
-    private var documents: [Relation: [[UInt8]: Int]] = [:]
+    fileprivate let letters: [UInt32]
+    private(set) var documents: [Relation: [[UInt8]: Int]] = [:]
 
-    /// Nil unless the typed text is one word with at least three letters and no digit.
+    /// Nil unless the typed text is one word with 3 to 63 letters and no digit.
     package init?(typed: String) {
         var tokenizer = Tokenizer()
         guard let word = tokenizer.fold(Array(typed.utf8)), word.allSatisfy({ $0 > 0x39 }) else {
             return nil
         }
         (self.word, letters) = (word, Self.letters(word))
-        if letters.count < 3 { return nil }
+        guard (3...WordMatch.lettersMax).contains(letters.count) else { return nil }
     }
 
     /// The best replacements, each one term or the terms of words that were run together.
-    package func replacements(onlyTypos: Bool) -> [[[UInt8]]] {
+    package var replacements: [[[UInt8]]] {
         func best(_ relation: Relation, _ count: Int) -> [[[UInt8]]] {
             let ranked = documents[relation, default: [:]].sorted {
                 $0.value != $1.value
@@ -35,7 +35,6 @@ package struct SimilarWords: Sendable {
             }
             return ranked.prefix(count).map { [$0.key] }
         }
-        if onlyTypos { return best(.oneTypo, 3) }
         return best(.oneTypo, 3) + best(.longer, 3) + (parted.map { [$0] } ?? [])
             + best(.twoTypos, 2)
     }
@@ -59,42 +58,21 @@ package struct SimilarWords: Sendable {
     }
 
     /// Looks at a term; `count` gives the number of its documents that may be read.
-    fileprivate mutating func note(_ term: [UInt8], count: () -> Int) {
-        if term == word { return }
-        let typos = typos(to: term)
-        let isPart = term.count > 1 && word.holds(term)
+    fileprivate mutating func note(
+        _ term: [UInt8], _ match: WordMatch, onlyTypos: Bool, count: () -> Int
+    ) {
+        guard !match.isSame, match.isWithinOneTypo || !onlyTypos else { return }
+        let isPart = !onlyTypos && term.count > 1 && match.isPartOfWord
+        let hasTwoTypos = letters.count >= 7 && match.isWithinTwoTypos
         let relation: Relation? =
-            typos == 1 ? .oneTypo : term.holds(word) ? .longer : typos == 2 ? .twoTypos : nil
+            match.isWithinOneTypo
+            ? .oneTypo : match.holdsWord ? .longer : hasTwoTypos ? .twoTypos : nil
         guard isPart || relation != nil, case let count = count(), count > 0 else { return }
         if isPart { documents[.part, default: [:]][term] = count }
         guard let relation,
             documents[relation]?.count ?? 0 < Self.keptMax || documents[relation]?[term] != nil
         else { return }
         documents[relation, default: [:]][term, default: 0] += count
-    }
-
-    /// Letters added, dropped, changed or swapped with a neighbour; nil if they are too many.
-    private func typos(to term: [UInt8]) -> Int? {
-        let most = letters.count < 7 ? 1 : 2
-        guard abs(term.count { $0 & 0xC0 != 0x80 } - letters.count) <= most else { return nil }
-        let other = Self.letters(term)
-        return (1...most).first { Self.differ(letters[...], other[...], byAtMost: $0) }
-    }
-
-    private static func differ(
-        _ left: ArraySlice<UInt32>, _ right: ArraySlice<UInt32>, byAtMost typos: Int
-    ) -> Bool {
-        var (left, right) = (left, right)
-        while let first = left.first, first == right.first {
-            (left, right) = (left.dropFirst(), right.dropFirst())
-        }
-        if left.isEmpty || right.isEmpty { return left.count + right.count <= typos }
-        if typos == 0 { return false }
-        func rest(_ fromLeft: Int, _ fromRight: Int) -> Bool {
-            differ(left.dropFirst(fromLeft), right.dropFirst(fromRight), byAtMost: typos - 1)
-        }
-        return rest(1, 1) || rest(1, 0) || rest(0, 1)
-            || left.prefix(2).elementsEqual(right.prefix(2).reversed()) && rest(2, 2)
     }
 
     private static func letters(_ term: [UInt8]) -> [UInt32] {
@@ -109,28 +87,29 @@ package struct SimilarWords: Sendable {
 }
 
 extension SearchSnapshot {
-    /// Comparing a term with a word counts as this many postings.
-    private static let comparisonWork: Int = 8
-
     /// Shows the words the terms of the dictionaries, the newest first, as far as the work allows.
+    /// Returns the work that it took.
+    ///
+    /// - Parameter onlyTypos: looks only for terms within one typo, which skips most others.
     package func findSimilar(
-        _ words: inout [SimilarWords], within spans: [SearchSpan], workMax: Int
-    ) throws(SearchError) {
-        var left = workMax
+        _ words: inout [SimilarWords], within spans: [SearchSpan], onlyTypos: Bool, workMax: Int
+    ) throws(SearchError) -> Int {
+        var (walk, left) = (SimilarTermWalk(words.map(\.letters), onlyTypos: onlyTypos), workMax)
         for entry in entries where left > 0 && entry.summary.mayHave(spans) {
             let part = try entry.open()
             let ranges = part.reader.ranges(of: spans)
-            var terms = TermIterator(part.reader)
             if ranges.isEmpty { continue }
-            var isThere = try SegmentReader.seek(&terms, [Spelling.mark + 1])
-            while isThere, left > 0 {
+            var terms = try walk.begin(part.reader)
+            while try walk.advance(&terms, work: &left) {
+                let term = walk.term
                 for index in words.indices {
-                    words[index].note(terms.term) { part.count(terms.postings, in: ranges, &left) }
+                    words[index].note(term, walk.match(with: index), onlyTypos: onlyTypos) {
+                        part.count(terms.postings, in: ranges, &left)
+                    }
                 }
-                left -= words.count * Self.comparisonWork
-                isThere = try terms.advance()
             }
         }
+        return workMax - left
     }
 }
 

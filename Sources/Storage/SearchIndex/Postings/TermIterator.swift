@@ -44,11 +44,31 @@ struct TermIterator {
 
     /// Moves to the next term; false at the end.
     mutating func advance() throws(SearchError) -> Bool {
-        if next >= reader.termCount { return false }
-        let rest = try entry()
+        guard let rest = try nextRest() else { return false }
         term.removeLast(term.count - shared)
         term.append(contentsOf: rest)
         return true
+    }
+
+    /// The same for a caller that keeps the term by itself: gives what follows the ``shared``
+    /// bytes, and leaves ``term`` behind. Nil at the end.
+    mutating func nextRest() throws(SearchError) -> UnsafeRawBufferPointer? {
+        if next >= reader.termCount { return nil }
+        return try entry()
+    }
+
+    /// Jumps ahead to the block that would hold `wanted`, unless it has begun that block.
+    mutating func skipBlocks(below wanted: [UInt8]) throws(SearchError) {
+        let size = SegmentFormat.dictionaryTerms
+        let following = (next + size - 1) / size
+        guard following * size < reader.termCount else { return }
+        let first = try firstTerm(following)
+        guard wanted.withUnsafeBytes({ Bytewise.compare(first, $0) }) <= 0 else { return }
+        _ = try wanted.withUnsafeBytes { raw in
+            Result { () throws(SearchError) in try startBlock(of: raw) }
+        }.get()
+        // A corrupt dictionary may be out of order.
+        next = max(next, following * size)
     }
 
     /// Reads the next entry, and gives what its term has behind the bytes it shares.
