@@ -133,7 +133,7 @@ final class StoreNode {
     init(
         _ disk: SimulatedFileSystem, seed: UInt64, tiny: Bool = true,
         segmentBytes: Int? = nil, shards: [ShardPlacement] = StoreNode.shards,
-        hasPeers: Bool = false, manifestBytes: UInt64 = 2000,
+        hasPeers: Bool = false, manifestBytes: UInt64 = 2000, dirtyMsMax: UInt64 = 1000,
         isOwn: @escaping (ReplicaID) -> Bool = { _ in false },
         accept: (RecoveredStore) throws -> Void = { _ in }
     ) throws {
@@ -155,7 +155,7 @@ final class StoreNode {
         options.replication.pinnedSegmentsMax = 1
         options.replication.hasPeers = hasPeers
         options.logBytesMax = tiny ? 2500 : 1 << 20
-        options.dirtyMsMax = 1000
+        options.dirtyMsMax = dirtyMsMax
         store = try ShardStore(
             fileSystem: disk, directory: "/data", clock: scheduler.clock, scheduler: machine,
             options: options, shards: shards, isOwn: isOwn, accept: accept,

@@ -105,6 +105,7 @@ final class ApplyLoop: @unchecked Sendable {
     private var isFailed = false
     /// A look at the tables is under way.
     private var isLooking = false
+    private var awaitsLull: Bool = false
     private var marks = StateMarks()
     /// Shards whose snapshot is being installed, with what was decided behind it. Until readers see
     /// the snapshot's rows nothing can be computed from them.
@@ -278,6 +279,7 @@ final class ApplyLoop: @unchecked Sendable {
     /// Makes a cut when it is time, and takes fewer commands while the tables can't keep up.
     private func lookAtTables() {
         if isCutWanted ? files.cut() : files.cutIfNeeded(nowMs: nowMs) { didCut() }
+        watchForLull()
         let pressure = files.pressure
         meters.note(pressure: pressure)
         // While new commands are refused nothing is applied: it must be looked when that is over.
@@ -286,6 +288,16 @@ final class ApplyLoop: @unchecked Sendable {
         lane.submit(after: StoreLimits.pressureCheck) { [weak self] in
             self?.isLooking = false
             self?.lookAtTables()
+        }
+    }
+
+    /// When a burst ends, nothing is applied that would make the lane look.
+    private func watchForLull() {
+        guard !awaitsLull, !isCutWanted, let dueMs = files.lull.dueMs else { return }
+        awaitsLull = true
+        lane.submit(after: .milliseconds(dueMs - min(dueMs, nowMs))) { [weak self] in
+            self?.awaitsLull = false
+            if self?.isFailed == false { self?.lookAtTables() }
         }
     }
 

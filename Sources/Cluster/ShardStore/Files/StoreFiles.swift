@@ -43,6 +43,7 @@ final class StoreFiles: @unchecked Sendable {
     /// Since when the memtable hides rows whose space is worth a cut.
     private var hidingSinceMs: UInt64?
     private var appliedBytes = 0
+    private(set) var lull: LullWatch = LullWatch()
     /// Shards in which something was erased since the last cut.
     private var erased: Set<ShardID> = []
 
@@ -255,8 +256,8 @@ final class StoreFiles: @unchecked Sendable {
         places[shard].map { positions[$0] }
     }
 
-    /// Makes a cut when the memtable is full, the log long or old, and the tree can take one. Call
-    /// it after each drain and on a timer. True when it made one.
+    /// Makes a cut when the memtable is full, the log long or old, or a burst over, and the tree
+    /// can take one. Call it after each drain and on a timer. True when it made one.
     @discardableResult
     func cutIfNeeded(nowMs: UInt64) -> Bool {
         if tree.memtableBytes > 0 || appliedBytes > 0 {
@@ -266,7 +267,12 @@ final class StoreFiles: @unchecked Sendable {
         let isOld =
             dirtySinceMs.map { nowMs >= $0 &+ options.dirtyMsMax } ?? false
             || hidingSinceMs.map { nowMs >= $0 &+ options.rangeDeleteMsMax } ?? false
-        guard tree.shouldCut || isOld || appliedBytes >= options.logBytesMax else { return false }
+        let isLull = lull.isLull(
+            bytes: max(tree.memtableBytes, appliedBytes), nowMs: nowMs, ageMsMax: options.dirtyMsMax
+        )
+        guard tree.shouldCut || isOld || isLull || appliedBytes >= options.logBytesMax else {
+            return false
+        }
         return cut()
     }
 
@@ -293,7 +299,7 @@ final class StoreFiles: @unchecked Sendable {
         defer {
             dirtySinceMs = nil
             (hasRangeDeletes, hidingSinceMs) = (false, nil)
-            appliedBytes = 0
+            (appliedBytes, lull) = (0, LullWatch())
             erased = []
         }
         return InstalledCut(positions: positions, erased: erased)

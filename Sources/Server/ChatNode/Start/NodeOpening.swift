@@ -196,8 +196,10 @@ struct NodeOpening {
         options.tree.historyClock = seams.clock
         options.tree.tablesMax = files.tables
         options.tree.allowsZstd = true
+        // Commands that write no rows are replayed too, and would never fill the memtable.
         options.logBytesMax = min(
-            options.logBytesMax, files.unflushedSegments * max(configuration.segmentBytes, 8 << 20))
+            options.logBytesMax, max(configuration.memtableBytes, 8 << 20),
+            files.unflushedSegments * max(configuration.segmentBytes, 8 << 20))
         options.sizeLogForNode(segmentBytes: configuration.segmentBytes)
         options.replication.pinnedSegmentsMax = min(
             configuration.pinnedSegmentsMax, UInt64(files.log - files.unflushedSegments))
