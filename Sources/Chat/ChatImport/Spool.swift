@@ -18,7 +18,7 @@ final class Spool {
     /// Where the next message will begin.
     var end: UInt64 { written + UInt64(tail.count) }
 
-    /// Returns the message's place. Its `mentionPlaces` are not kept.
+    /// Returns the message's place.
     func append(_ message: Message) throws -> Range<UInt64> {
         let start = end
         write(message)
@@ -28,12 +28,27 @@ final class Spool {
 
     func message(at place: Range<UInt64>) throws -> Message {
         try ImportError.reading("the temporary file") {
-            if let file, place.lowerBound < written {
-                return try ByteReader.readAll(file.read(place.count, at: place.lowerBound), read)
-            }
-            let start = Int(place.lowerBound - written)
-            return try ByteReader.readAll(Array(tail.bytes[start..<(start + place.count)]), read)
+            try ByteReader.readAll(bytes(at: place), read)
         }
+    }
+
+    /// The messages of consecutive places.
+    func messages(at places: Range<UInt64>) throws -> [Message] {
+        try ImportError.reading("the temporary file") {
+            var messages: [Message] = []
+            try ByteReader.readAll(bytes(at: places)) { reader in
+                while reader.remaining > 0 { messages.append(try read(&reader)) }
+            }
+            return messages
+        }
+    }
+
+    private func bytes(at place: Range<UInt64>) throws -> [UInt8] {
+        let (stored, held) = (place.clamped(to: 0..<written), place.clamped(to: written..<end))
+        let start = stored.isEmpty ? nil : try file?.read(stored.count, at: stored.lowerBound)
+        if held.isEmpty { return start ?? [] }
+        return (start ?? [])
+            + tail.bytes.dropFirst(Int(held.lowerBound - written)).prefix(held.count)
     }
 
     func removeAll() {
@@ -76,6 +91,15 @@ final class Spool {
             tail.write(varint: UInt64(reaction.by.count))
             for person in reaction.by { tail.write(text: person) }
         }
+        tail.write(varint: UInt64(message.mentionPlaces.count))
+        for mention in message.mentionPlaces {
+            tail.write(text: mention.person)
+            for number in [mention.name.lowerBound, mention.name.count] {
+                tail.write(fixed: UInt32(clamping: number))
+            }
+        }
+        tail.write(flag: message.isFarewell)
+        tail.write(varint: UInt64(message.place))
     }
 
     private func read(_ reader: inout ByteReader) throws -> Message {
@@ -99,6 +123,13 @@ final class Spool {
             let people = try (0..<reader.readVarint()).map { _ in try reader.readText() }
             message.reactions.append(Reaction(emoji: emoji, by: people))
         }
+        for _ in 0..<(try reader.readVarint()) {
+            let (person, start) = (try reader.readText(), Int(try reader.readFixed(UInt32.self)))
+            let end = start + Int(try reader.readFixed(UInt32.self))
+            message.mentionPlaces.append(Mention(person: person, name: start..<end))
+        }
+        message.isFarewell = try reader.readFlag()
+        message.place = Int(clamping: try reader.readVarint())
         return message
     }
 }

@@ -1,8 +1,10 @@
 import Archive
-import ChatImport
 import Foundation
 import Fuzz
 import TestSupport
+import Testing
+
+@testable import ChatImport
 
 /// All that an export yields.
 struct Imported {
@@ -22,7 +24,11 @@ struct Imported {
 
     init(_ export: Export) throws {
         self.export = export
-        try export.read {
+        // So every export of the tests also shows that a transcript loses nothing.
+        let transcript = Transcript(export, spool: Spool(memoryLimit: 500))
+        var (read, replayed) = ([Item](), [Item]())
+        _ = try transcript.record {
+            read.append($0)
             switch $0 {
             case .person(let person): people[person.key] = person
             case .conversation(let conversation): conversations.append(conversation)
@@ -30,6 +36,14 @@ struct Imported {
             case .omitted(let omission): omissions.append(omission)
             }
         }
+        try transcript.replay { replayed.append($0) }
+        read.removeAll {
+            switch $0 {
+            case .person, .omitted: true
+            case .conversation, .message: false
+            }
+        }
+        #expect(replayed == read)
     }
 
     init(bytes: [UInt8], name: String = "export", zone: String = "UTC", order: DateOrder? = nil)

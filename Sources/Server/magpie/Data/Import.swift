@@ -82,7 +82,8 @@ struct Import: DestroyingCommand {
         let base = try await server?.outsideURL()
         var retention: [String] = []
         if let server { retention = try await AdminRetention.limits(of: server) }
-        let (export, survey, named) = try await Blocking.run { try read() }
+        let (transcript, survey, named) = try await Blocking.run { try read() }
+        let export = transcript.export
         let rights = ImportRights(survey.people, named: named)
         for line in rights.warnings(survey, of: export.program) { print(line.escaped) }
         let openness = ImportOpenness(survey, isWanted: openPublic)
@@ -131,7 +132,8 @@ struct Import: DestroyingCommand {
             destroysData: !doubled.isEmpty,
             perform: {
                 try await Blocking.run {
-                    let importer = Importer(export, survey, authors, rights, openness, to: server)
+                    let importer = Importer(
+                        transcript, survey, authors, rights, openness, to: server)
                     defer { importer.showResult(base: base) }
                     try importer.run()
                 }
@@ -191,14 +193,17 @@ struct Import: DestroyingCommand {
     }
 
     /// Reads the whole export, so that damage and wrong options show first. Blocks.
-    private func read() throws -> (Export, ImportSurvey, named: [String: String]) {
+    private func read() throws -> (Transcript, ImportSurvey, named: [String: String]) {
         var export = try Export(path: file, timeZone: zone ?? .current, dateOrder: dateOrder)
         export.sharesHistory = shareHistory
-        let survey = try ImportSurvey(export, listsOmissions: leftOut)
+        let transcript = Transcript(export)
+        let survey = try ImportSurvey(listsOmissions: leftOut) {
+            try consent.dryRun ? export.read($0) : transcript.record($0)
+        }
         let named = try survey.owners(accounts)
         print("\(export.program.name): \(survey.summary)")
         for sentence in export.assumptions { print(sentence.escaped) }
-        return (export, survey, named)
+        return (transcript, survey, named)
     }
 }
 

@@ -27,11 +27,12 @@ struct ImportSurvey {
     private var formerCount = 0
     private var fileCount = 0
 
-    init(_ export: Export, listsOmissions: Bool) throws {
+    /// - Parameter read: goes through the export, as ``Export/read(_:)`` does.
+    init(listsOmissions: Bool, read: ((Item) throws -> Void) throws -> [String]) throws {
         omissions = ImportOmissions(isListing: listsOmissions)
         var edges: Set<Int> = []
         var progress = Progress()
-        bystanders = try export.read { item in
+        bystanders = try read { item in
             switch item {
             case .person(let person): people.append(person)
             case .conversation(let conversation):

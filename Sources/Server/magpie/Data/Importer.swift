@@ -14,7 +14,8 @@ final class Importer {
 
     private typealias Opened = (id: ConversationID, members: [UserID], at: ImportDestination)
 
-    private let export: Export
+    private let transcript: Transcript
+    private var export: Export { transcript.export }
     private let total: Int
     private var accounts: ImportAccounts
     private let rights: ImportRights
@@ -39,20 +40,20 @@ final class Importer {
     private var progress = Progress()
 
     init(
-        _ export: Export, _ survey: ImportSurvey, _ accounts: ImportAccounts,
+        _ transcript: Transcript, _ survey: ImportSurvey, _ accounts: ImportAccounts,
         _ rights: ImportRights, _ openness: ImportOpenness, to server: OperatorAccess
     ) {
         (self.rights, self.openness) = (rights, openness)
-        (self.export, self.accounts, self.server) = (export, accounts, server)
+        (self.transcript, self.accounts, self.server) = (transcript, accounts, server)
         (total, omissions) = (survey.messageCount, survey.omissions)
-        threads = ImportThreads(of: export.program)
+        threads = ImportThreads(of: transcript.export.program)
     }
 
     /// Makes the accounts, and sends the conversations.
     func run() throws {
         do {
             try accounts.create()
-            try export.read { item in
+            try transcript.replay { item in
                 switch item {
                 case .conversation(let next):
                     try close()
