@@ -4,6 +4,7 @@ import Foundation
 /// `magpie-load chat`.
 struct Chat: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "chat",
         abstract: "Groups of users who write at a fixed rate; prints latencies and losses.",
         discussion: """
             The load is open: a message is due at its time whether or not the server keeps up, and

@@ -7,6 +7,7 @@ import MagpieClient
 /// `magpie-load replay`.
 struct Replay: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "replay",
         abstract: "Sends the messages of a file and checks that they stand.",
         discussion: """
             FILE has a JSON line per message: {"conversation", "sender", "timeMs", "text"}. Every

@@ -7,6 +7,7 @@ import Platform
 /// `magpie-load user`. It uses only the public interface of the library, as any program would.
 struct User: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "user",
         abstract: "One user of the Swift library, steered by lines of JSON.",
         discussion: """
             Signs in, then reads one order a line until the input ends. Each answer repeats the

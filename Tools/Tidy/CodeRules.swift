@@ -34,7 +34,16 @@ enum CodeRules {
     static func check(_ file: SourceFile) -> [Finding] {
         if file.isGenerated { return [] }
         return imports(file) + sizes(file) + banned(file) + oldLevels(file) + reasons(file)
-            + documentation(file)
+            + documentation(file) + commandNames(file)
+    }
+
+    /// ArgumentParser would derive the name of every subcommand from its type, at each start.
+    static func commandNames(_ file: SourceFile) -> [Finding] {
+        guard file.path.hasPrefix("Sources/") || file.path.hasPrefix("Tools/") else { return [] }
+        return file.code.indices.filter { index in
+            file.code[index].contains("CommandConfiguration(")
+                && !file.code[index...].prefix(2).contains { $0.contains("commandName:") }
+        }.map { Finding(path: file.path, line: $0 + 1, message: "give the command a commandName") }
     }
 
     static func imports(_ file: SourceFile) -> [Finding] {

@@ -5,6 +5,7 @@ import MagpieServer
 /// `magpie certificates`: an authority and node certificates for mutual TLS between nodes.
 struct Certificates: DestroyingCommand {
     static let configuration = CommandConfiguration(
+        commandName: "certificates",
         abstract: "Make the certificates of a cluster's nodes.",
         discussion: """
             Writes ca.pem, ca.key and for each node node-N.pem and node-N.key. Give every node \

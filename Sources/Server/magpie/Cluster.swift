@@ -5,6 +5,7 @@ import MagpieServer
 /// `magpie cluster`: a cluster of processes on this machine.
 struct Cluster: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "cluster",
         abstract: "Run a cluster of nodes on this machine.",
         discussion: """
             Starts the nodes as processes of their own on 127.0.0.1, the first at --port, the \

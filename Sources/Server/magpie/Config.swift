@@ -5,6 +5,7 @@ import MagpieServer
 /// `magpie config`: looks at settings without a server.
 struct Config: ParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "config",
         abstract: "Check and print the settings of a server.",
         subcommands: [Check.self, Print.self])
 
@@ -18,6 +19,7 @@ struct Config: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "check",
             abstract: "Check a configuration file.",
             discussion: """
                 Prints everything that is wrong, one a line, with line and column. The exit code \
@@ -37,6 +39,7 @@ struct Config: ParsableCommand {
 
     struct Print: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "print",
             abstract: "Print what each setting is, and where it comes from.",
             discussion: """
                 Takes the options of magpie serve, and reads the same environment and file.

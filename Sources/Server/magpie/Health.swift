@@ -6,6 +6,7 @@ import WireProtocol
 /// `magpie health`: asks `/readyz` where there is no other HTTP client, as in a container.
 struct Health: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "health",
         abstract: "Check whether a server is ready for clients.",
         discussion: """
             Finds the server as magpie admin does, with HTTPS or without, and asks its /readyz. \

@@ -9,6 +9,7 @@ struct Join: AsyncParsableCommand, SettingScope {
     static let settings: [Setting] = Setting.ofJoins
     static let hasOtherSources: Bool = true
     static let configuration = CommandConfiguration(
+        commandName: "join",
         abstract: "Make this machine a node of a running server or cluster.",
         discussion: """
             "magpie admin invite-node" on one of its nodes prints this command. It makes the \

@@ -9,6 +9,7 @@ struct Serve: AsyncParsableCommand, SettingScope {
     static let settings = Setting.all
     static let hasOtherSources = true
     static let configuration = CommandConfiguration(
+        commandName: "serve",
         abstract: "Run a server: one node, alone or of a cluster.",
         discussion: """
             Prints one line, "ready URL", once it serves; open the URL in a browser to chat. \

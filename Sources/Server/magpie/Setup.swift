@@ -7,6 +7,7 @@ import WireProtocol
 /// `magpie setup`: from an installed package to a server that its operator can sign in to.
 struct Setup: DestroyingCommand {
     static let configuration = CommandConfiguration(
+        commandName: "setup",
         abstract: "Set up this machine as the chat server of a domain.",
         discussion: """
             For a machine of your own with the package installed, and a name that points at it. \

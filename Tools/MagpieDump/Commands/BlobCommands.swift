@@ -15,6 +15,7 @@ struct BlobCommands: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "check",
             abstract: "Reads every blob and verifies its checksums.",
             discussion: Manual.page(
                 """
@@ -33,6 +34,7 @@ struct BlobCommands: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "Prints the hash, size and place of each blob.",
             discussion: Manual.page(
                 "This reads headers only. `blob check` verifies the contents.",
@@ -48,6 +50,7 @@ struct BlobCommands: ParsableCommand {
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Verifies one blob, and can copy it to a file.",
             discussion: Manual.page(
                 "A damaged blob is not copied.",
@@ -72,6 +75,7 @@ struct BlobCommands: ParsableCommand {
 
     struct Restore: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "restore",
             abstract: "Copies missing and damaged blobs from a backup.",
             discussion: Manual.page(
                 """

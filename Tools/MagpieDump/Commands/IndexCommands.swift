@@ -19,6 +19,7 @@ struct IndexCommands: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "check",
             abstract: "Reads every byte and checks all there is to check.",
             discussion: Manual.page(
                 """
@@ -39,6 +40,7 @@ struct IndexCommands: ParsableCommand {
 
     struct Manifest: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "manifest",
             abstract: "Prints what an index consists of.",
             discussion: Manual.page(
                 "The cursor is how far the messages were read, in hexadecimal digits.",
@@ -54,6 +56,7 @@ struct IndexCommands: ParsableCommand {
 
     struct Props: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "props",
             abstract: "Prints what segments say of themselves.",
             discussion: Manual.page(
                 "Counts, times in milliseconds since 1970, and the bytes of each section.",
@@ -74,6 +77,7 @@ struct IndexCommands: ParsableCommand {
         }
 
         static let configuration = CommandConfiguration(
+            commandName: "terms",
             abstract: "Prints the terms of segments in their order.",
             discussion: Manual.page(
                 """
@@ -110,6 +114,7 @@ struct IndexCommands: ParsableCommand {
 
     struct Postings: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "postings",
             abstract: "Prints the documents that have TERM, with its positions.",
             discussion: Manual.page(
                 """

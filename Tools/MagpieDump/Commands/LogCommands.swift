@@ -14,6 +14,7 @@ struct LogCommands: ParsableCommand {
 
     struct Dump: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "dump",
             abstract: "Prints every record.",
             discussion: Manual.page(
                 examples: "log dump ./data --text", "log dump ./data/log --payload --hex"))
@@ -32,6 +33,7 @@ struct LogCommands: ParsableCommand {
 
     struct Gaps: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "gaps",
             abstract: "Prints which entries of each group the log holds, by term, and which not.",
             discussion: Manual.page(
                 """
@@ -51,6 +53,7 @@ struct LogCommands: ParsableCommand {
 
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Checks every record and the links between segments.",
             discussion: Manual.page(
                 """

@@ -15,6 +15,7 @@ struct ManifestCommands: ParsableCommand {
 
     struct Dump: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "dump",
             abstract: "Prints every record.",
             discussion: Manual.page(examples: "manifest dump ./data", "manifest dump ./data --hex"))
         @Argument(help: "Manifest files or directories.", completion: .file())
@@ -28,6 +29,7 @@ struct ManifestCommands: ParsableCommand {
 
     struct Summarize: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "summarize",
             abstract: "Prints what was done: cuts, merges, moves, drops, write amplification.",
             discussion: Manual.page(
                 """
@@ -52,6 +54,7 @@ struct ManifestCommands: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "check",
             abstract: "Checks every record and that they add up to a tree.",
             discussion: Manual.page(examples: "manifest check ./data"))
         @Argument(help: "Manifest files or directories.", completion: .file())

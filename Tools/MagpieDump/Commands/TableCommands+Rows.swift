@@ -3,6 +3,7 @@ import ArgumentParser
 extension TableCommands {
     struct Scan: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "scan",
             abstract: "Prints rows in order.",
             discussion: Manual.page(
                 """
@@ -47,6 +48,7 @@ extension TableCommands {
 
     struct Find: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "find",
             abstract: "Prints all versions of the keys that start with KEY.",
             discussion: Manual.page(
                 KeyLookup.help + " Range deletes over the keys are shown too.",
@@ -65,6 +67,7 @@ extension TableCommands {
 
     struct Space: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "space",
             abstract: "Prints where the bytes of tables are.",
             discussion: Manual.page(
                 """
@@ -87,6 +90,7 @@ extension TableCommands {
 
     struct Recompress: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "recompress",
             abstract: "Says what a table would take with other blocks.",
             discussion: Manual.page(
                 """

@@ -17,6 +17,7 @@ struct TableCommands: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "check",
             abstract: "Reads every byte and checks all there is to check.",
             discussion: Manual.page(
                 """
@@ -35,6 +36,7 @@ struct TableCommands: ParsableCommand {
 
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Checks block checksums and the digest of the whole file: quick.",
             discussion: Manual.page(
                 """
@@ -53,6 +55,7 @@ struct TableCommands: ParsableCommand {
 
     struct Raw: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "raw",
             abstract: "Prints every block and row with its place and parts.",
             discussion: Manual.page(
                 "The dump that stands beside the golden file, for somebody who writes a reader.",
@@ -68,6 +71,7 @@ struct TableCommands: ParsableCommand {
 
     struct Layout: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "layout",
             abstract: "Prints the map of a table's blocks.",
             discussion: Manual.page(
                 "One line a block: offset, role, bytes, encoding, expanded bytes, rows, bounds.",
@@ -83,6 +87,7 @@ struct TableCommands: ParsableCommand {
 
     struct Props: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "props",
             abstract: "Prints what a table says of its rows.",
             discussion: Manual.page(examples: "sst props ./data --json"))
         @Argument(help: "Table files or directories.", completion: .file())

@@ -5,6 +5,7 @@ import Glibc
 extension TreeCommands {
     struct Export: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "export",
             abstract: "Prints conversations, or the live rows of the library, as JSON lines.",
             discussion: Manual.page(
                 """

@@ -4,6 +4,7 @@ import SortedTable
 extension TreeCommands {
     struct Repair: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "repair",
             abstract: "Mends a damaged manifest, damaged tables and a damaged log.",
             discussion: Manual.page(
                 """

@@ -5,6 +5,7 @@ import ChatModel
 extension TreeCommands {
     struct Slots: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "slots",
             abstract: "Prints which shard owns which slots, and a split that is under way.",
             discussion: Manual.page(examples: "db slots ./data"))
         @Argument(help: "A data directory.", completion: .file())

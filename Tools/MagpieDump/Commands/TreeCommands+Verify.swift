@@ -4,6 +4,7 @@ import Platform
 extension TreeCommands {
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Prints digests of the rows, or compares them with another directory's.",
             discussion: Manual.page(
                 """

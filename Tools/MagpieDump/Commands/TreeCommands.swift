@@ -14,6 +14,7 @@ struct TreeCommands: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "check",
             abstract: "Judges a directory as a start does, and then reads every file.",
             discussion: Manual.page(
                 """
@@ -32,6 +33,7 @@ struct TreeCommands: ParsableCommand {
 
     struct Props: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "props",
             abstract: "Prints totals of each keyspace and level, and how far the shards are.",
             discussion: Manual.page(examples: "db props ./data --json"))
         @Argument(help: "Data directories.", completion: .file())
@@ -80,6 +82,7 @@ struct TreeCommands: ParsableCommand {
 
     struct Find: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "find",
             abstract:
                 "Prints the manifest records, tables and log entries of keys starting with KEY.",
             discussion: Manual.page(
@@ -99,6 +102,7 @@ struct TreeCommands: ParsableCommand {
 
     struct Space: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "space",
             abstract: "Prints what takes the bytes, and how many of them are dead.",
             discussion: Manual.page(
                 """
@@ -128,6 +132,7 @@ struct TreeCommands: ParsableCommand {
 
     struct Positions: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "positions",
             abstract: "Prints how far each directory has every shard, in tables and log.",
             discussion: Manual.page(
                 """

@@ -7,6 +7,7 @@ import WireProtocol
 /// that its operator asks; see ``OperatorAccess``.
 struct Admin: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
+        commandName: "admin",
         abstract: "Look at a server or a cluster and operate it.",
         discussion: """
             Run it on the machine of a node, as root or as the user who runs the node: it finds \
@@ -53,6 +54,7 @@ struct Admin: AsyncParsableCommand {
     /// How the cluster is, in a few lines.
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show the health of the cluster in a few lines.",
             discussion: """
                 It exits with 1 if the node is not ready, or a shard has no leader.
@@ -75,6 +77,7 @@ struct Admin: AsyncParsableCommand {
 
     struct Nodes: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "nodes",
             abstract: "List all nodes, as the asked node sees them.")
         @OptionGroup var target: Target
 
@@ -83,6 +86,7 @@ struct Admin: AsyncParsableCommand {
 
     struct Shards: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "shards",
             abstract: "List all shards, as the asked node sees them.")
         @OptionGroup var target: Target
 
@@ -99,6 +103,7 @@ struct Admin: AsyncParsableCommand {
     /// Hands a shard's leadership over.
     struct Transfer: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "transfer",
             abstract: "Hand a shard's leadership to another node.",
             discussion: """
                 No data moves. The shard goes to that node as soon as it is ready, also outside \

@@ -22,6 +22,7 @@ struct AdminBot: AsyncParsableCommand {
 extension AdminBot {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Make a bot, and print its secrets.",
             discussion: """
                 The secrets are shown only this once. Without --events-url the bot takes its \
@@ -47,6 +48,7 @@ extension AdminBot {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List all bots.",
             discussion: """
                 Example:
@@ -61,6 +63,7 @@ extension AdminBot {
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Change a bot's name, URL or commands.",
             discussion: """
                 Examples:
@@ -97,6 +100,7 @@ extension AdminBot {
 
     struct NewToken: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "new-token",
             abstract: "Replace a bot's secrets, and print the new ones.",
             discussion: """
                 The old tokens stop working, and the bot's sockets close.
@@ -120,6 +124,7 @@ extension AdminBot {
 
     struct Test: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "test",
             abstract: "Post a signed test event to a bot's URL.",
             discussion: """
                 Example:

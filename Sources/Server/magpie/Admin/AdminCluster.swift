@@ -9,6 +9,7 @@ import WireProtocol
 extension Admin {
     struct NewKey: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "new-key",
             abstract:
                 "Revoke all tokens and links, after a data directory has leaked.",
             discussion: """
@@ -61,6 +62,7 @@ extension Admin {
 
     struct AddNode: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add-node",
             abstract: "Add a node to the cluster.",
             discussion: """
                 Start the new node with a configuration file that names all nodes, itself \
@@ -97,6 +99,7 @@ extension Admin {
 
     struct RemoveNode: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove-node",
             abstract: "Take a node out of the cluster, for good.",
             discussion: """
                 Its replicas leave their groups; then it is no peer any more. If it lives, let it \
@@ -176,6 +179,7 @@ extension Admin {
     /// Replaces a node by one elsewhere.
     struct ReplaceNode: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "replace-node",
             abstract: "Put a new machine in the place of a lost node, under the same number.",
             discussion: """
                 The new machine starts with an empty data directory and the same number; this \

@@ -26,6 +26,7 @@ extension AdminConversation {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List all conversations with their ids, or those of one account.",
             discussion: """
                 A line ends with a group's title and owners, or with the two people of a direct \
@@ -55,6 +56,7 @@ extension AdminConversation {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show one conversation.",
             discussion: """
                 Example:
@@ -69,6 +71,7 @@ extension AdminConversation {
 
     struct Members: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "members",
             abstract: "List a conversation's members, with their roles.",
             discussion: """
                 Example:
@@ -85,6 +88,7 @@ extension AdminConversation {
 
     struct AddOwner: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add-owner",
             abstract: "Make a member an owner of a group, such as one whose owner is disabled.",
             discussion: """
                 The members see it. The other owners stay owners until the new one changes that. \

@@ -19,6 +19,7 @@ struct AdminErasure: AsyncParsableCommand {
 extension AdminErasure {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Search the raw files of every node for a text.",
             discussion: """
                 Each node reads its log, all versions of all rows, its search index, its uploads \
@@ -64,6 +65,7 @@ extension AdminErasure {
 
     struct Purge: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "purge",
             abstract: "Have erased content leave every disk now, instead of within hours.",
             discussion: """
                 Each node goes on in the background, and rewrites the tables and the parts of its \
@@ -87,6 +89,7 @@ extension AdminErasure {
 
     struct Copies: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "copies",
             abstract: "List the side copies of every node, and how each ends.",
             discussion: """
                 Backups, and what upgrades, rebuilds and repairs have set aside, keep what is \
@@ -112,6 +115,7 @@ extension AdminErasure {
 
     struct DeleteCopy: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete-copy",
             abstract: "Delete a side copy that the Server page asks about.",
             discussion: """
                 'magpie admin erasure copies' lists their names. A copy that would end in some \

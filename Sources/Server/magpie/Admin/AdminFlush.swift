@@ -6,6 +6,7 @@ extension Admin {
     /// `magpie admin flush`: makes tables of what a node has only in its log.
     struct Flush: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "flush",
             abstract: "Have a node write its newest rows to tables now.",
             discussion: """
                 New rows are safe in the log, and reach tables within ten minutes. Use this to \

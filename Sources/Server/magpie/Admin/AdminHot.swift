@@ -7,6 +7,7 @@ extension Admin {
     /// `magpie admin hot` shows where the load comes from.
     struct Hot: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "hot",
             abstract: "Show the busiest nodes, shards and conversations, and what would help.",
             discussion: """
                 All figures are averages over the last 30 seconds. A node's load is the used share \

@@ -18,6 +18,7 @@ struct AdminInvite: AsyncParsableCommand {
 extension AdminInvite {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Print a link with which people make an account.",
             discussion: """
                 Without options it lets one person in, within seven days. With --conversation \
@@ -66,6 +67,7 @@ extension AdminInvite {
 
     struct First: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "first",
             abstract: "Print the link for a server's first account, which is an operator.",
             discussion: """
                 It works once, within seven days, and only while the server has no account.
@@ -82,6 +84,7 @@ extension AdminInvite {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List everybody's invitations that still work.",
             discussion: """
                 Example:
@@ -97,6 +100,7 @@ extension AdminInvite {
 
     struct Revoke: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "End an invitation.",
             discussion: """
                 People who have already used it stay.

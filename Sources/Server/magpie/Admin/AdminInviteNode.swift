@@ -9,6 +9,7 @@ extension Admin {
     /// Prints the command with which a new machine joins.
     struct InviteNode: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "invite-node",
             abstract: "Print the command with which a new machine joins this server or cluster.",
             discussion: """
                 Run it on the machine of any node. Run the printed command on the new machine; it \

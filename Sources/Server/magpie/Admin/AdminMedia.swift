@@ -17,6 +17,7 @@ struct AdminMedia: AsyncParsableCommand {
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show what each node stores, lacks and has yet to free.",
             discussion: """
                 Example:
@@ -29,6 +30,7 @@ struct AdminMedia: AsyncParsableCommand {
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Have every node read all its files, and mend damaged ones.",
             discussion: """
                 Nodes read at the rate of the setting mediaRate, and go on if you interrupt \

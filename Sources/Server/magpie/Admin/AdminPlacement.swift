@@ -21,6 +21,7 @@ extension Admin {
     /// Changes the labels of a node.
     struct LabelNode: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "label-node",
             abstract: "Say in which region and zone a node stands, or make it a standby.",
             discussion: """
                 Votes move if the cluster survives more that way. What you leave out stays as it \
@@ -50,6 +51,7 @@ extension Admin {
     /// What the planner is asked for.
     struct Placement: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "placement",
             abstract: "Say what the cluster must survive, and where leaders and files belong.",
             discussion: "\"magpie admin plan\" shows what is in force.",
             subcommands: [SetPlacement.self])

@@ -10,6 +10,7 @@ extension Admin {
         enum Action: String, CaseIterable, ExpressibleByArgument { case pause, resume }
 
         static let configuration = CommandConfiguration(
+            commandName: "plan",
             abstract: "Show who should vote and lead, what that survives, and the steps left.",
             discussion: """
                 While the plan is paused, no leader moves because of load, no move begins for the \

@@ -7,6 +7,7 @@ extension Admin {
     /// `magpie admin relays` lists the relays of one node.
     struct Relays: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "relays",
             abstract: "List the relays that are linked to the asked node.",
             discussion: """
                 Events are dropped when a link cannot keep up; its clients then fetch what they \

@@ -19,6 +19,7 @@ struct AdminReport: AsyncParsableCommand {
 extension AdminReport {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the open reports, oldest first.",
             discussion: """
                 Example:
@@ -34,6 +35,7 @@ extension AdminReport {
 
     struct Erase: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "erase",
             abstract: "Erase the message that a report is about, with its files, for everybody.",
             discussion: """
                 It shows the message and asks first. The report stays open, with its copy of the \
@@ -73,6 +75,7 @@ extension AdminReport {
 
     struct Close: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "close",
             abstract: "Remove a report from the list.",
             discussion: """
                 The reported account and message stay as they are, and nobody is notified. The \

@@ -27,6 +27,7 @@ extension AdminRetention {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show the default, the maximum and the conversations that are exempt.",
             discussion: """
                 Example:
@@ -105,6 +106,7 @@ extension AdminRetention {
 
     struct Exempt: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "exempt",
             abstract: "Let nothing expire in a conversation, whatever is set.",
             discussion: """
                 Its members see that, and the audit log records it. They can still erase messages \

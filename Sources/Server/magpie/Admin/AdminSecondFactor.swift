@@ -5,6 +5,7 @@ import WireProtocol
 extension AdminUser {
     struct RemoveSecondFactor: DestroyingCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "remove-second-factor",
             abstract: "Turn an account's second factor off, and sign its devices out.",
             discussion: """
                 Use it for somebody who has lost both their authenticator app and their spare \

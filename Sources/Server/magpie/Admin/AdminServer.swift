@@ -6,6 +6,7 @@ extension Admin {
     /// `magpie admin server`: the overview of the Server page.
     struct Server: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "server",
             abstract: "Show version, storage, last backup, side copies and warnings.",
             discussion: """
                 Storage, backup, side copies and certificate are those of the node that answers.

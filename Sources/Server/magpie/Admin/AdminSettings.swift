@@ -6,6 +6,7 @@ extension Admin {
     /// `magpie admin settings`: the choices that are kept with the data, not in the settings file.
     struct Settings: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "settings",
             abstract: "Show or change who may join and invite, and who needs a second factor.",
             discussion: """
                 Changes hold at once on all nodes. For all other settings see 'magpie config'.

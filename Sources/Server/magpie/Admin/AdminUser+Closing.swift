@@ -12,6 +12,7 @@ extension AdminUser {
 
     struct RemoveAdmin: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove-admin",
             abstract: "Take an operator's rights from an account.",
             discussion: """
                 The bots' tokens and others' invitations that it has seen stop working.
@@ -40,6 +41,7 @@ extension AdminUser {
 
     struct ResetPassword: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "reset-password",
             abstract: "Give an account a new password, and sign its devices out.",
             discussion: """
                 Prints the password, only this once. The account's invitations are revoked. A \
@@ -68,6 +70,7 @@ extension AdminUser {
 
     struct SignOut: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "sign-out",
             abstract: "Sign all devices of an account out.",
             discussion: """
                 The password stays valid. The account's invitations are revoked.
@@ -94,6 +97,7 @@ extension AdminUser {
 
     struct Disable: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "disable",
             abstract: "Sign an account out, and keep it from signing in.",
             discussion: """
                 Its messages and groups stay. Its invitations, its webhooks and the bots' tokens \
@@ -123,6 +127,7 @@ extension AdminUser {
 
     struct Delete: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete an account for good.",
             discussion: """
                 Its name, picture, password and devices go, and it leaves its groups. Its \

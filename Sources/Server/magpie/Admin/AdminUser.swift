@@ -37,6 +37,7 @@ extension AdminUser {
 
     struct Invite: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "invite",
             abstract: "Print a link with which somebody takes over an imported account.",
             discussion: """
                 Whoever opens it within 30 days gets the account and its conversations.
@@ -53,6 +54,7 @@ extension AdminUser {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List accounts by user name, or find some.",
             discussion: """
                 Examples:
@@ -75,6 +77,7 @@ extension AdminUser {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show one account.",
             discussion: """
                 Example:
@@ -89,6 +92,7 @@ extension AdminUser {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Make an account, whatever the mode of registration.",
             discussion: """
                 Prints the account's first password, only this once. Give it to the person, who \
@@ -109,6 +113,7 @@ extension AdminUser {
 
     struct Enable: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "enable",
             abstract: "Let a disabled account sign in again.",
             discussion: """
                 Example:
@@ -132,6 +137,7 @@ extension AdminUser {
 
     struct MakeAdmin: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "make-admin",
             abstract: "Make an account an operator.",
             discussion: """
                 Operators get the Server page in the web client. They can reset anybody's \
@@ -150,6 +156,7 @@ extension AdminUser {
 
     struct Restrict: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "restrict",
             abstract: "Keep an account to the conversations that others put it in.",
             discussion: """
                 It keeps its conversations, but finds no people and no open groups, and inherits \
@@ -168,6 +175,7 @@ extension AdminUser {
 
     struct Unrestrict: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "unrestrict",
             abstract: "Make a restricted account an ordinary one.",
             discussion: """
                 It can then find everybody and read all open groups. No import restricts it again.

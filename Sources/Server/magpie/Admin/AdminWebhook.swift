@@ -21,6 +21,7 @@ struct AdminWebhook: AsyncParsableCommand {
 extension AdminWebhook {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Print a new URL that posts to a group.",
             discussion: """
                 The URL is shown only this once. "magpie admin conversation list" shows the groups.
@@ -42,6 +43,7 @@ extension AdminWebhook {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the webhooks of all groups.",
             discussion: """
                 Example:
@@ -57,6 +59,7 @@ extension AdminWebhook {
 
     struct Revoke: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "revoke",
             abstract: "End a webhook.",
             discussion: """
                 Its URL stops working, and its messages stay.

@@ -11,6 +11,7 @@ extension BackUp {
     /// `magpie backup create`: adds a backup to a place, and deletes the old ones.
     struct Create: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Add a backup to a directory or an S3 address.",
             discussion: """
                 It holds everything that was acknowledged before it began, and writes only what \

@@ -8,6 +8,7 @@ extension BackUp {
     /// `magpie backup prune`: deletes backups without making one.
     struct Prune: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "prune",
             abstract: "Delete old backups without making a new one.",
             discussion: """
                 It needs no server and no free space. It first reads all backups: the newest whole \
@@ -78,6 +79,7 @@ extension BackUp {
     /// `magpie backup forget`: takes a place off the server's list.
     struct Forget: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "forget",
             abstract: "Stop the server's warnings about a place that it no longer uses.",
             discussion: """
                 It deletes no backup. In a cluster, run it for each node that warns.

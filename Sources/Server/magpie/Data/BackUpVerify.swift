@@ -8,6 +8,7 @@ extension BackUp {
     /// `magpie backup verify`: reads every byte of a place.
     struct Verify: DestroyingCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "List the backups in a place, and read every byte of them.",
             discussion: """
                 It needs no server, and ends with 0 when all backups are whole.

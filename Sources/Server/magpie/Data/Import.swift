@@ -7,6 +7,7 @@ import Platform
 /// `magpie import`: brings the history of another chat program into a running server.
 struct Import: DestroyingCommand {
     static let configuration = CommandConfiguration(
+        commandName: "import",
         abstract: "Import chats from WhatsApp, Telegram, Slack, Mattermost or Discord.",
         discussion: """
             It recognises the program by itself. Each author gets an account, and a link to take \

@@ -9,6 +9,7 @@ import Platform
 /// `magpie recover`: goes on from one node when the majority of a cluster is lost for good.
 struct Recover: DestroyingCommand {
     static let configuration = CommandConfiguration(
+        commandName: "recover",
         abstract: "Begin a new cluster from a surviving node, when the majority is lost for good.",
         discussion: """
             Stop all nodes first. If a majority can come back, start those instead: that loses \

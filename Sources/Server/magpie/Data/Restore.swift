@@ -10,6 +10,7 @@ import Platform
 /// `magpie restore`: makes a data directory from a backup.
 struct Restore: DestroyingCommand {
     static let configuration = CommandConfiguration(
+        commandName: "restore",
         abstract: "Make a new data directory from a backup.",
         discussion: """
             Serve it alone, or as the first node of a cluster of any size: start the other nodes \
