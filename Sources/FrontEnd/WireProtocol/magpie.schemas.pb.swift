@@ -37,6 +37,8 @@ package enum WireSchema: String, Sendable {
     case relation = "Relation"
     case conversation = "Conversation"
     case page = "Page"
+    case inbox = "Inbox"
+    case inboxItem = "InboxItem"
     case results = "Results"
     case hit = "Hit"
     case highlight = "Highlight"
@@ -473,6 +475,21 @@ package enum WireSchema: String, Sendable {
             "root":{"$ref":"#/components/schemas/Entry","description":"In the page of a thread: its first message, unless the caller cannot read that."},\#
             "counts":{"$ref":"#/components/schemas/ThreadCounts"},\#
             "unread":{"type":"array","items":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},"description":"In a page of mentions: the seqs of those that still count."}\#
+            }}
+            """#
+        case .inbox:
+            #"""
+            {"type":"object","description":"A part of the conversations in which something waits for the caller, in the order of their list.","required":["items"],"properties":{\#
+            "items":{"type":"array","items":{"$ref":"#/components/schemas/InboxItem"}},\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
+            }}
+            """#
+        case .inboxItem:
+            #"""
+            {"type":"object","properties":{\#
+            "mentions":{"$ref":"#/components/schemas/Page","description":"The first mentions that lie above the caller's read mark or still count. It may have none."},\#
+            "threads":{"$ref":"#/components/schemas/Page","description":"The threads that count, with their roots and newest replies. Absent if none does."}\#
             }}
             """#
         case .results:
@@ -1347,6 +1364,10 @@ package enum WireSchema: String, Sendable {
 
 extension WirePage: WireList {
     var omittedList: String? { entries.isEmpty ? "entries" : nil }
+}
+
+extension WireInbox: WireList {
+    var omittedList: String? { items.isEmpty ? "items" : nil }
 }
 
 extension WireResults: WireList {

@@ -219,7 +219,7 @@ final class NodeBuilder {
     private var features: [any Feature] {
         [
             registrations, signIns, profiles, accountAdmin, invitations, conversations, searches,
-            live, backups,
+            live, backups, Inboxes(shards: shards),
             SecondFactors(
                 shards: shards, passwords: passwords, admin: accountAdmin, random: random),
             People(invitations: invitations, names: names, quotas: quotas),

@@ -174,6 +174,30 @@ import Testing
         }
     }
 
+    @Test("The inbox is the same in few round trips, and partial without a shard")
+    func inbox() throws {
+        let user = users[1]
+        for group in groups {
+            let root = try write(.send(MessageContent(text: "x", mentions: [user])), in: group)
+            guard random.next() % 2 == 0 else { continue }
+            let link = ThreadLink(root: root, isAlsoInConversation: false)
+            try write(.send(MessageContent(text: "x", mentions: [user], thread: link)), in: group)
+        }
+        var (cursor, count) = (String?.none, 0)
+        repeat {
+            let list = try ask { try $0.inbox.items(of: user, cursor: cursor, limit: 20) }
+            #expect(try list == all.inbox.items(of: user, cursor: cursor, limit: 20))
+            #expect((1...8).contains(roundTrips))
+            (cursor, count) = (list.cursor, count + list.items.count)
+        } while cursor != nil
+        #expect(count == groups.count)
+
+        down = [4]
+        let list = try ask { try $0.inbox.items(of: user) }
+        let others = groups.filter { map.shard(of: $0.slot) != 4 }
+        #expect(list.isPartial && list.items.map(\.mentions.conversation) == others.reversed())
+    }
+
     @Test("A shard that is down throws or makes an answer partial, and the others go on")
     func silence() throws {
         down = [4]

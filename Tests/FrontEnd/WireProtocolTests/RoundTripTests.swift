@@ -113,6 +113,11 @@ struct RoundTripTests {
         let list = ListView(items: [view], cursor: "next")
         #expect(try ConversationCalls.listConversations.answered(list, encoding) == list)
         #expect(try PageCalls.listEntries.answered(WireSamples.page, encoding) == WireSamples.page)
+        let items = [WireSamples.page, nil].map {
+            InboxItem(mentions: WireSamples.page, threads: $0)
+        }
+        let inbox = ListView(items: items, cursor: "next", isPartial: true)
+        #expect(try InboxCalls.listInbox.answered(inbox, encoding) == inbox)
         for results in [WireSamples.results, WireSamples.noResults] {
             #expect(try PageCalls.searchMessages.answered(results, encoding) == results)
         }

@@ -149,7 +149,7 @@ def test_a_shard_that_is_down_takes_only_its_conversations(zones, tabs, screens)
         nodes[number - 1].kill()
     ada.say(garden, "magpie above")
     wait_until(lambda: ben.listed() == [garden], "the list has the rest")
-    assert ben.get("/v1/conversations")["partial"]
+    assert ben.get("/v1/conversations")["partial"] and ben.get("/v1/inbox")["partial"]
     hot = admin(survivor, "hot")
     assert f"\n{down['shard']:<7}down\n" in hot and f"Shard {down['shard']} is down" in hot
     wait_until(lambda: ben.hits("magpie") == ["magpie above"], "search finds the rest")

@@ -78,6 +78,28 @@ def test_mentions_and_replies_are_counted_and_paged(sites: list[Site]) -> None:
     assert ada.status("GET", f"/v1/conversations/{room}/mentions?around=3") == 400
 
 
+def test_the_inbox_has_the_mentions_of_all_conversations(sites: list[Site]) -> None:
+    """In parts, the newest conversation first, and on any node."""
+    ada, ben, stranger = (Member(site) for site in sites)
+    rooms = [ada.group(ben) for _ in range(5)]
+    seqs = {room: [write(ben, room, ada), write(ben, room, ada)] for room in rooms}
+    ada.change("PUT", f"/v1/conversations/{rooms[0]}/marks", {"read": seqs[rooms[0]][1]})
+    ada.change("PUT", f"/v1/conversations/{rooms[1]}/mentions/{seqs[rooms[1]][0]}")
+
+    def inbox(query: str) -> list[tuple[str, list[int]]]:
+        parts = [ada.at(sites[2]).get(f"/v1/inbox?limit=3&{query}")]
+        while cursor := parts[-1].get("cursor"):
+            parts.append(ada.get(f"/v1/inbox?limit=3&{query}&cursor={cursor}"))
+        pages = [item["mentions"] for part in parts for item in part["items"]]
+        return [(p["conversation"], [int(entry["seq"]) for entry in p["entries"]]) for p in pages]
+
+    due = [(room, seqs[room]) for room in ada.listed() if room != rooms[0]]
+    assert inbox("") == due
+    assert dict(inbox("unread=true")) == dict(due) | {rooms[1]: seqs[rooms[1]][1:]}
+    assert not stranger.get("/v1/inbox").get("items")
+    assert ada.status("GET", "/v1/inbox?cursor=x") == 400
+
+
 def test_sections_and_saved_messages_reach_other_devices(sites: list[Site]) -> None:
     """Nobody else sees them, and a section's name is one line."""
     ada, ben = Member(sites[0]), Member(sites[1])

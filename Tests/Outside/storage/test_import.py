@@ -3,16 +3,21 @@
 import io
 import json
 import re
+import select
+import socket
+import socketserver
+import threading
 import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path, PurePosixPath
 from typing import Any
+from urllib.parse import urlsplit
 
 import exports
 import pytest
 from conftest import StartNodes
 from exports import Export
-from imports import Links, bring, chat_of_two, links_in, take_over
+from imports import Links, bring, chat_of_two, company, fresh, links_in, take_over
 from keeping import access, admin, download, entries, magpie, post, texts
 from nodes import Node, Nodes
 from people import PASSWORD
@@ -311,3 +316,31 @@ def test_an_operators_account_moves_no_data(node: Node, own_folder: Path) -> Non
     for command in ("backup", "export"):
         assert "token" in magpie(command, "--out", own_folder / "out", *options, status=1)
         assert not (own_folder / "out").exists()
+
+
+def test_an_import_keeps_its_connection(node: Node, tmp_path: Path) -> None:
+    """It passes through a forwarder, which counts the requests of each connection."""
+    requests: list[int] = []
+
+    class Forwarder(socketserver.BaseRequestHandler):
+        def handle(self):
+            number, address = len(requests), urlsplit(node.site.url)
+            requests.append(0)
+            with socket.create_connection((address.hostname, address.port)) as server:
+                others = {self.request: server, server: self.request}
+                while data := (source := select.select(others, [], [])[0][0]).recv(1 << 16):
+                    requests[number] += data.count(b" HTTP/1.1\r\n")
+                    others[source].sendall(data)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Forwarder) as forwarder:
+        threading.Thread(target=forwarder.serve_forever).start()
+        try:
+            url = f"http://127.0.0.1:{forwarder.server_address[1]}"
+            export = company(tmp_path, *fresh("mira", "bob", "agnes"))
+            token = node.data / "operator-token"
+            said = magpie("import", export, "--yes", "--url", url, "--token-file", token)
+        finally:
+            forwarder.shutdown()
+    assert "New here: 4 messages" in said
+    # A refusal ends a connection, and so does a pause of seconds.
+    assert sum(requests) > 4 * len(requests), requests

@@ -15,7 +15,7 @@ from servers import wait_until
 Fields = dict[str, Any]
 # The page's calls of the API and its pulls, and how many calls were under way at once.
 NOTE_ASKING = """(() => {
-  Object.assign(window, { asked: [], running: 0, mostAtOnce: 0 });
+  window.asked = [];
   const { send } = WebSocket.prototype;
   WebSocket.prototype.send = function (frame) {
     if (frame.includes('"pull"')) asked.push(frame);
@@ -23,10 +23,8 @@ NOTE_ASKING = """(() => {
   };
   const plainly = fetch;
   window.fetch = (url, init) => {
-    if (!String(url).includes("v1/conversations/")) return plainly(url, init);
-    asked.push(String(url));
-    mostAtOnce = Math.max(mostAtOnce, ++running);
-    return plainly(url, init).finally(() => running--);
+    if (/v1.(conversations[/]|inbox)/.test(url)) asked.push(String(url));
+    return plainly(url, init);
   };
 })()"""
 

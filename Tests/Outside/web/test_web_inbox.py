@@ -475,11 +475,11 @@ def test_the_keyboard_walks_through_30_mentions_among_20000_messages(
     expect(page.locator("#pages li", has_text="Inbox")).to_contain_text("Ctrl J")
     page.keyboard.press("Escape")
     assert not [one for one in page.evaluate("asked") if "pull" in one or "mentions" in one]
-    page.evaluate("mostAtOnce = 0")
     page.keyboard.press("Control+j")
     order = [text for room in labels for text in absence.meant[room]]
     expect(texts(page, ".unread")).to_have_text(order)
-    assert page.evaluate("mostAtOnce") <= 3
+    asked = [one for one in page.evaluate("asked") if re.search("inbox|mentions|threads", one)]
+    assert asked == ["v1/inbox?limit=40"]
     focused = page.locator(".inbox a:focus p")
     expect(focused).to_have_text(order[0])
     screens.look(page, "week")

@@ -193,6 +193,10 @@ import WireProtocol
         let (second, third) = (try await hers.send("two"), try await hers.send("three"))
         #expect(try await summary().unread == 2)
         #expect(try await summary().writers == [ann.userID])
+        let waiting = try await bob.inbox().items
+        #expect(waiting.map(\.conversation) == [room] && waiting.first?.mentions == [])
+        #expect(waiting.first?.threads.map(\.unread) == [2])
+        #expect(waiting.first?.threadMessages.map(\.text) == ["lunch?", "three"])
 
         // A mark is lost without a connection, and has no answer but the others' event.
         try await bob.react("👍", to: root, in: room)

@@ -17,6 +17,8 @@ struct KeptList: Sendable {
         let conversation: ConversationID
         let row: ListRow
         var standing = Standing.unknown
+        /// Whether mentions or replies wait there for the user; nil until the inbox is asked for.
+        var isInInbox: Bool?
         /// If above 0, the user reads all entries from this one on, and none is encrypted.
         private(set) var floor: UInt32 = 0
         var atMs: Milliseconds = 0
@@ -33,7 +35,9 @@ struct KeptList: Sendable {
             floor = UInt32(exactly: first.lowerBound) ?? 0
         }
 
-        mutating func forget() { (standing, floor) = (.unknown, 0) }
+        mutating func forget() { (standing, isInInbox, floor) = (.unknown, nil, 0) }
+
+        var knowsAnything: Bool { standing != .unknown || isInInbox != nil || floor > 0 }
     }
 
     /// The conversations of one data shard, ascending, and the shard's stamp in the snapshot.
@@ -53,9 +57,7 @@ struct KeptList: Sendable {
             stamp = other
             if case .nothing = difference { return }
             for index in items.indices
-            where (items[index].standing != .unknown || items[index].floor > 0)
-                && difference.mayInclude(items[index].conversation)
-            {
+            where items[index].knowsAnything && difference.mayInclude(items[index].conversation) {
                 items[index].forget()
             }
         }
@@ -69,6 +71,7 @@ struct KeptList: Sendable {
                 known = known.drop { $0.conversation < conversation }
                 guard let item = known.first, item.conversation == conversation else { continue }
                 (items[index].standing, items[index].atMs) = (item.standing, item.atMs)
+                items[index].isInInbox = item.isInInbox
             }
         }
     }

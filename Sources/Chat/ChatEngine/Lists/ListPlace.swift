@@ -12,12 +12,13 @@ struct ListPlace: Comparable, PortableRecord {
 
     init(_ item: KeptList.Item) { (atMs, conversation) = (item.atMs, item.conversation) }
 
-    init?(cursor: String) {
-        let parts = cursor.split(separator: "_")
+    /// The place that a client's cursor names, if it has given one.
+    static func named(by cursor: String?) throws -> ListPlace? {
+        guard let parts = cursor?.split(separator: "_") else { return nil }
         guard parts.count == 2, let atMs = Milliseconds(parts[0], radix: 36),
             let conversation = ConversationID(String(parts[1]))
-        else { return nil }
-        (self.atMs, self.conversation) = (atMs, conversation)
+        else { throw ServiceError.invalid("cursor", "is not one of ours") }
+        return ListPlace(atMs: atMs, conversation: conversation)
     }
 
     var cursor: String { String(atMs, radix: 36) + "_\(conversation)" }

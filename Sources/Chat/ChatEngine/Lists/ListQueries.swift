@@ -11,13 +11,9 @@ package struct ListQueries<View: RowView>: FeatureQueries {
     package func conversations(
         of user: UserID, cursor: String? = nil, limit: Int? = nil, haveLeft: Bool = false
     ) throws -> ListView<ConversationView> {
-        let last = cursor.map { ListPlace(cursor: $0) }
-        if case .some(nil) = last {
-            throw ServiceError.invalid("cursor", "is not one of ours")
-        }
-        let count = chat.clamp(limit)
+        let (last, count) = (try ListPlace.named(by: cursor), chat.clamp(limit))
         let found = try chat.gather(
-            ListQuestion(user: user, cursor: last ?? nil, count: count, haveLeft: haveLeft))
+            ListQuestion(user: user, cursor: last, count: count, haveLeft: haveLeft))
         let places = found.parts.joined().sorted(by: >)
         let shown = try chat.collect(places.prefix(count)) {
             try chat.conversation($0.conversation, asker: user)
@@ -66,7 +62,7 @@ package struct ListQueries<View: RowView>: FeatureQueries {
     }
 
     /// Estimates a place that is unknown, and makes an estimate exact.
-    private func readPlace(_ item: inout KeptList.Item, of user: UserID, _ stamp: StampRow) throws {
+    func readPlace(_ item: inout KeptList.Item, of user: UserID, _ stamp: StampRow) throws {
         guard let (head, member) = try chat.place(of: user, in: item.conversation),
             isListed(head, member), try view.deletion(item.conversation, head) == nil
         else { return }

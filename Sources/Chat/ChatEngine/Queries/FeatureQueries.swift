@@ -24,6 +24,7 @@ extension ChatQueries {
     package var exports: ExportQueries<View> { ExportQueries(chat: self) }
     package var feeds: FeedQueries<View> { FeedQueries(chat: self) }
     package var imports: ImportQueries<View> { ImportQueries(chat: self) }
+    package var inbox: InboxQueries<View> { InboxQueries(chat: self) }
     package var inventory: InventoryQueries<View> { InventoryQueries(chat: self) }
     package var list: ListQueries<View> { ListQueries(chat: self) }
     package var mentions: MentionQueries<View> { MentionQueries(chat: self) }

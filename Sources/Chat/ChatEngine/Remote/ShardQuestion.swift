@@ -4,10 +4,10 @@ import ChatModel
 /// The number by which a source knows a ``ShardQuestion``.
 package enum QuestionKind: UInt8, PortableCase {
     case changes = 1
-    case list, company, shown, searchTerms, search, suggestion
+    case list, company, shown, searchTerms, search, suggestion, inbox
 
     /// Whether the search answers it.
-    package var isOfSearch: Bool { rawValue >= Self.searchTerms.rawValue }
+    package var isOfSearch: Bool { [.searchTerms, .search, .suggestion].contains(self) }
 }
 
 /// A query that walks a user's list. Fetching the rows of each conversation would cost far more
@@ -66,6 +66,7 @@ extension ChatQueries {
         case .list: try ListQuestion(unpacking: bytes).answer(in: self).packed
         case .company: try CompanyQuestion(unpacking: bytes).answer(in: self).packed
         case .shown: try ShownQuestion(unpacking: bytes).answer(in: self).packed
+        case .inbox: try InboxQuestion(unpacking: bytes).answer(in: self).packed
         case .searchTerms, .search, .suggestion:
             throw ServiceError(.internal, "the rows cannot search")
         }

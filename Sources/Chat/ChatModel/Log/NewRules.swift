@@ -20,6 +20,8 @@ extension ShardLevel {
     package var sharesSettings: Bool { isNewest }
     /// A node answers roll calls.
     package var answersRollCalls: Bool { isNewest }
+    /// A source answers the question for a user's inbox.
+    package var answersInboxQuestions: Bool { isNewest }
     /// A formation names the level that all first nodes knew.
     package var isToldInFormation: Bool { isNewest }
 }

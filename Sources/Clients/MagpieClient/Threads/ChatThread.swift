@@ -130,7 +130,7 @@ extension ChatClient {
         return try await opened(view, of: room)
     }
 
-    fileprivate func opened(
+    func opened(
         _ view: PageView, of room: ConversationID
     ) async throws(ChatError) -> ChatPage {
         let entries = (view.root.map { [$0] } ?? []) + view.entries

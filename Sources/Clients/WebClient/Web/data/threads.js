@@ -286,13 +286,19 @@ export class Threads {
 
   // Gets a page below the conversation's address, and takes its summaries. The answer has `asOf`:
   // its entries have all changes up to that seq.
-  async fetch(path, fields) {
+  fetch(path, fields) {
+    const address = `v1/conversations/${this.#c.id}/${path}`;
+    return this.receive(() => this.#store.api.get(address, fields));
+  }
+
+  // The same for a page that `ask` answers. Its request must not be older than this call.
+  async receive(ask) {
     const store = this.#store;
     const c = this.#c;
     const [round, asOf] = [this.#round, c.head];
     const told = store.marks.isAhead(c) ? 0 : c.told.read;
     if (!store.link.isReady) throw offline();
-    const page = await store.api.get(`v1/conversations/${c.id}/${path}`, fields);
+    const page = await ask();
     for (const view of page.threads || []) this.#take(view, round, told);
     for (const entry of c.history.after(asOf)) this.note(entry);
     const own = (raw) => entryOf({ ...raw, conversation: c.id });

@@ -1,5 +1,5 @@
-// Messages from many conversations, in a group for each. The server has no call across
-// conversations, so the groups are read a few at a time, and only while they are on the screen.
+// Messages from many conversations, in a group for each. The groups are read only while they are
+// on the screen: together where one call can do that, and otherwise a few at a time.
 //
 // A subclass says which messages these are:
 //
@@ -7,6 +7,7 @@
 //   has(c)         Whether a conversation has any.
 //   lookOf(c)      A value that changes when they do.
 //   read(group)    Answers {entries, hasEarlier?, hasLater?}, the oldest first.
+//   loadTogether   Optional: starts to `load` some of the groups that are due, from one answer.
 //   readOffline    The same from what the device has; it answers only the entries.
 //   extend         Lets the next `read` of a group bring earlier or later ones.
 import { number } from "../data/entry.js";
@@ -123,16 +124,17 @@ export class Gathering {
     const room = Math.max(0, this.steps * this.step - groups.size);
     for (const c of this.rest.slice(0, room)) this.add(c);
     const all = [...groups.values()];
+    for (const group of all) group.isDue ||= group.look !== this.lookOf(group.c);
+    const due = () => all.filter(({ isDue, isLoading }) => isDue && !isLoading);
+    if (store.link.isReady) this.loadTogether?.(due());
     let running = all.filter(({ isLoading }) => isLoading).length;
-    for (const group of all) {
-      group.isDue ||= group.look !== this.lookOf(group.c);
-      if (group.isDue && !group.isLoading && running++ < AT_ONCE) this.load(group);
-    }
+    for (const group of due()) if (running++ < AT_ONCE) this.load(group);
     // The device may have got further keys.
     store.encryption?.open(all.flatMap(({ shown }) => shown)).catch(ignoreExpected);
   }
 
-  async load(group) {
+  // If `read` answers nothing, the group stays due.
+  async load(group, read = (isStale) => this.read(group, isStale)) {
     const { store } = this;
     const { c, isStale } = group;
     const look = this.lookOf(c);
@@ -140,8 +142,13 @@ export class Gathering {
     try {
       if (!store.link.isReady) await c.history.restore();
       const found = store.link.isReady
-        ? await this.read(group, isStale)
+        ? await read(isStale)
         : { entries: this.readOffline(group), hasEarlier: false, hasLater: false };
+      if (!found) {
+        Object.assign(group, { isDue: true, isLoading: false });
+        store.changed();
+        return;
+      }
       if (found.entries.some(({ message }) => message?.encrypted))
         await (await store.wantEncryption())?.open(found.entries);
       if (store.link.isReady) await store.users.learnFrom(found.entries);

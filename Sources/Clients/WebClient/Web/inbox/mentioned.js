@@ -1,10 +1,11 @@
 // The messages that name or answer the user, and the followed threads with new replies. A group
 // begins at the read mark that its conversation had when it was first listed, and keeps its threads,
 // so reading takes nothing out of it.
-import { number } from "../data/entry.js";
+import { entryOf, number } from "../data/entry.js";
+import { ignoreExpected } from "../data/failure.js";
 import { Gathering } from "./gathering.js";
 
-const FIRST = 30;
+const FIRST = 30; // The server's inbox has as many of each conversation.
 const EARLIER = 10;
 const OF_OTHERS = 3; // Of a conversation without unread ones, so many are listed at first.
 const PAGE = 200;
@@ -15,8 +16,16 @@ const merged = (earlier, later) =>
     (a, b) => a.seq - b.seq,
   );
 
+const keptBelow = ({ entries, after }) =>
+  entries.filter((entry) => entry.isHidden && entry.seq <= after);
+
+// Another device may have dealt with some.
+const withDone = (entries, unread = []) =>
+  entries.map((entry) => Object.assign(entry, { isDone: !unread.includes(String(entry.seq)) }));
+
 export class Mentioned extends Gathering {
   step = 40;
+  next = {}; // After `steps` steps, the server's inbox goes on at `cursor`.
 
   has(c) {
     return c.calls + c.threads.count > 0;
@@ -54,36 +63,79 @@ export class Mentioned extends Gathering {
     group.isDue = true;
   }
 
+  // One call brings the groups that begin at their read marks.
+  loadTogether(due) {
+    const groups = due.filter(
+      ({ c, after, size, earlier, isAlone }) =>
+        this.has(c) &&
+        after === c.read &&
+        size === FIRST &&
+        !(earlier || isAlone || this.store.marks.isAhead(c)),
+    );
+    if (groups.length < 2) return;
+    const asked = this.ask();
+    for (const group of groups) this.load(group, () => this.readFrom(asked, group));
+  }
+
+  // Answers the items by conversation; none if the call fails.
+  async ask() {
+    const { store, step, steps, next } = this;
+    const cursor = steps === next.steps + 1 ? next.cursor : undefined;
+    const limit = cursor ? step : Math.min(PAGE, steps * step);
+    const answer = await store.api.get("v1/inbox", { cursor, limit }).catch(ignoreExpected);
+    const items = answer?.items || [];
+    this.next = { steps, cursor: answer?.cursor };
+    const pages = items.flatMap(({ mentions, threads = {} }) => [mentions, threads]);
+    await store.users.learnFrom(pages.flatMap(({ entries = [] }) => entries));
+    return new Map(items.map((item) => [item.mentions.conversation, item]));
+  }
+
+  // A group that the answer lacks is read alone. That also tells why, if its shard is down.
+  async readFrom(asked, group) {
+    const { c, after } = group;
+    const item = async () => (await asked).get(c.id);
+    const unreadThreads = async () => (await item())?.threads ?? {};
+    const threads = c.threads.unread && (await c.threads.receive(unreadThreads));
+    const page = (await item())?.mentions;
+    const found = (page?.entries || []).map((raw) => entryOf({ ...raw, conversation: c.id }));
+    group.isAlone = !page || (page.moreAfter && !(found.at(-1)?.seq > after));
+    if (group.isAlone) return undefined;
+    const entries = merged(keptBelow(group), withDone(found, page.unread));
+    return {
+      entries,
+      hasEarlier: Boolean(page.moreBefore),
+      hasLater: Boolean(page.moreAfter),
+      threads: this.threadsOf(group, threads, entries),
+    };
+  }
+
   async read(group) {
     const { c } = group;
+    group.isAlone = false;
     if (c.left) return { entries: [], threads: [], hasEarlier: false, hasLater: false };
     const found = await this.readAbove(group);
     const below = await this.readBelow(group);
     const entries = merged(below, found.entries);
-    return { ...found, entries, threads: await this.readThreads(group, entries) };
+    const threads = c.threads.unread && (await c.threads.fetch("threads", {}));
+    return { ...found, entries, threads: this.threadsOf(group, threads, entries) };
   }
 
   // The user may have read the conversation beyond a mention in a thread.
-  async readBelow({ c, after, entries: listed }) {
-    const kept = listed.filter((entry) => entry.isHidden && entry.seq <= after);
-    if (!c.threads.calls) return kept;
+  async readBelow(group) {
+    const { c, after } = group;
+    if (!c.threads.calls) return keptBelow(group);
     const { entries } = await c.mentions.page({ after: 0, limit: PAGE, unread: true });
     return merged(
-      kept,
+      keptBelow(group),
       entries.filter(({ seq }) => seq <= after),
     );
   }
 
-  async readThreads(group, mentions) {
-    const { c } = group;
-    if (!c.threads.unread) return group.threads;
-    const { threads = [], entries } = await c.threads.fetch("threads", {});
-    return this.withThreads(
-      group,
-      threads.map(({ root }) => number(root)),
-      entries,
-      mentions,
-    );
+  // `page` has the threads that count, if any does.
+  threadsOf(group, page, mentions) {
+    if (!page) return group.threads;
+    const roots = (page.threads || []).map(({ root }) => number(root));
+    return this.withThreads(group, roots, page.entries, mentions);
   }
 
   // A thread whose unread replies all name the user is listed by those.
@@ -113,20 +165,13 @@ export class Mentioned extends Gathering {
     }
     const found = { entries: [], hasLater: true };
     while (found.hasLater && found.entries.length < group.size) {
-      const {
-        entries,
-        moreBefore,
-        moreAfter,
-        unread = [],
-      } = await c.mentions.page({
+      const { entries, moreBefore, moreAfter, unread } = await c.mentions.page({
         after: found.entries.at(-1)?.seq ?? group.after,
         limit: Math.min(PAGE, group.size - found.entries.length),
       });
       found.hasEarlier ??= Boolean(moreBefore);
       found.hasLater = Boolean(moreAfter) && entries.length > 0;
-      found.entries.push(...entries);
-      // Another device may have dealt with some.
-      for (const entry of entries) entry.isDone = !unread.includes(String(entry.seq));
+      found.entries.push(...withDone(entries, unread));
     }
     return found;
   }
