@@ -62,19 +62,16 @@ final class ChatComparison {
     private func play(_ engine: ChatEngineKind, _ setting: ChatSetting) throws {
         let scene = setting.scene
         let server = try start(engine, setting)
-        let audience = Audience(server, scene, on: loop)
-        defer {
-            server.stop()
-            audience.close()
-        }
+        defer { server.stop() }
         // A server gives back memory that it needed to start.
         if scene.kind == .idle { Pause.seconds(options.seconds) }
-        let empty = meter(server)
+        let before = Double(meter(server).residentBytes)
         progress.note("\(engine.rawValue), \(scene.kind): \(scene.connections) sign-ins")
-        try audience.connect()
-        if scene.kind == .idle {
+        try LoadGenerator.connected(to: server, connections: scene.connections) { load in
+            guard scene.kind == .idle else { return try deliver(scene, engine, server, load) }
             Pause.seconds(options.seconds)
-            let (count, before) = (try audience.connected(), Double(empty.residentBytes))
+            let (count, window) = try load.ask { ($0.openCount, $0.window) }
+            guard window.errors == 0 else { throw EngineError(window.reason) }
             let added = Double(meter(server).residentBytes) - before
             report.add(
                 "idle", engine.rawValue,
@@ -83,38 +80,41 @@ final class ChatComparison {
                     Figure("memory per connection", "KiB", added / Double(count) / 1_024),
                     Figure("connections", count: count), Figure("accounts", count: scene.people),
                 ])
-        } else {
-            let rates = try scene.kind == .group ? [options.groupRate] : options.rateList()
-            try deliver(at: rates, engine, server, audience)
         }
     }
 
     /// Raises the rate until the server falls behind, and then reads its archive.
     private func deliver(
-        at rates: [Int], _ engine: ChatEngineKind, _ server: any ChatServer, _ audience: Audience
+        _ scene: Scene, _ engine: ChatEngineKind, _ server: any ChatServer, _ load: LoadGenerator
     ) throws {
+        let rates = try scene.kind == .group ? [options.groupRate] : options.rateList()
+        var last: UInt64 = 0
+        func perform(rate: Int, seconds: Double) throws -> Tally {
+            let first = last + 1
+            last += UInt64(max(1, (Double(rate) * seconds).rounded()))
+            return try load.perform(scene, numbers: first..<last + 1, rate: rate)
+        }
         ServerMeter.waitUntilQuiet { meter(server) }
-        var last = try audience.perform(rate: rates[0], seconds: options.warmUp).tally
+        _ = try perform(rate: rates[0], seconds: options.warmUp)
         var runs: [Delivery] = []
         for rate in rates {
-            progress.note("\(engine.rawValue), \(last.scene.kind): \(rate) messages a second")
+            progress.note("\(engine.rawValue), \(scene.kind): \(rate) messages a second")
             let (before, start) = (meter(server), Meter.now())
-            let outcome = try audience.perform(rate: rate, seconds: options.seconds)
+            let tally = try perform(rate: rate, seconds: options.seconds)
             let seconds = Double(Meter.now() - start) / 1e9
             let usage = ServerUsage(from: before, to: meter(server), seconds: seconds)
-            runs.append(Delivery(tally: outcome.tally, lateness: outcome.lateness, usage: usage))
-            if let error = outcome.error {
-                report.note("\(engine.rawValue) at \(rate)/s: \(error)")
-            }
-            last = outcome.tally
-            if !last.isSustained { break }
+            runs.append(Delivery(tally: tally, usage: usage))
+            let window = try load.ask { $0.window }
+            if window.errors > 0 { report.note("\(engine.rawValue) at \(rate)/s: \(window.reason)") }
+            if !tally.isSustained { break }
         }
-        progress.note("\(engine.rawValue), \(last.scene.kind): reading the archive")
-        let archived = try server.archived(last: last.numbers.upperBound - 1)
+        progress.note("\(engine.rawValue), \(scene.kind): reading the archive")
+        let archived = try server.archived(last: last)
         report.add(runs, of: engine, rates: rates, seconds: options.seconds, archived: archived)
     }
 
     private func meter(_ server: any ChatServer) -> ServerMeter {
-        ServerMeter(servers: ServerMeter.tree(of: server.process.identifier), directory: root)
+        let roots = server.processes.map(\.identifier)
+        return ServerMeter(servers: roots.flatMap(ServerMeter.tree), directory: root)
     }
 }

@@ -3,8 +3,6 @@ import Foundation
 /// One engine at one rate of messages.
 struct Delivery: Sendable {
     let tally: Tally
-    /// How late the load generator sent. The latencies include it.
-    let lateness: Latencies
     let usage: ServerUsage
 
     /// Where a rate is not sustained, latencies would only say how long the run was.
@@ -25,7 +23,7 @@ struct Delivery: Sendable {
             Figure(
                 "median wait of the last member", "ms", tally.scene.kind == .group ? lastMs : nil),
             Figure("delivered", "messages/s", tally.deliveredRate),
-            Figure("ms that messages were sent late, p99", "", lateness.summary.p99Us / 1_000),
+            tally.latenessFigure,
             Figure("people", count: tally.scene.people), Figure("sent", count: tally.numbers.count),
             Figure("refused", count: tally.refused.count), Figure("lost", count: tally.lost),
             Figure("repeated", count: tally.repeated),
@@ -33,6 +31,12 @@ struct Delivery: Sendable {
             Figure("repeated in the archive", count: repeated),
         ]
         return (tally.isSustained ? tally.latencies.figures : Self.endless) + costs + counts
+    }
+}
+
+extension Tally {
+    var latenessFigure: Figure {
+        Figure("ms that messages were sent late, p99", "", lateness.summary.p99Us / 1_000)
     }
 }
 

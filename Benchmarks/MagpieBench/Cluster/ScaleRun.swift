@@ -117,8 +117,8 @@ struct ScaleRun {
         let size = nodes.servers.count
         let shards = try spread()
         let writers = try Writers(
-            count: Self.senders, groups: Self.groupsPerSender, api: nodes.clients[0],
-            port: options.servers.port, nodes: size, loop: loop)
+            count: Self.senders, groups: Self.groupsPerSender, nodes: nodes,
+            port: options.servers.port, loop: loop)
         let idleCores = (0..<3).map { _ in cores(over: 2) }.min() ?? 0
         let (before, machine, traffic) = (nodes.servers.map(Usage.init), meter, Self.traffic)
         let start = Meter.now()
@@ -161,14 +161,16 @@ struct ScaleRun {
 
     private func send(_ writers: Writers) throws -> (messages: Int, errors: Int, seconds: Double) {
         try writers.write(inFlight: options.inFlight * Self.senders) { load in
-            let (window, seconds) = try load.window {
+            let (window, seconds) = try load.measure {
                 while case let sent = try load.sent(), sent < options.messages {
                     Pause.milliseconds(20)
                     guard try Pause.until(60, { try load.sent() > sent }) else {
                         throw EngineError("magpie stopped answering after \(sent) messages")
                     }
                 }
-                try load.drain()
+                guard try load.drain(within: 60) else {
+                    throw EngineError("magpie left messages unanswered for 60 s")
+                }
             }
             return (try load.sent(), window.errors, seconds)
         }

@@ -63,7 +63,7 @@ struct GrowthCommand: ParsableCommand {
             }
             let writers = try Writers(
                 count: ReplicationEngine.magpie.connections, groups: conversations,
-                api: nodes.clients[0], port: servers.port, loop: loop)
+                nodes: nodes, port: servers.port, loop: loop)
             try run.perform(writers, inFlight: inFlight, report: report)
         }
     }

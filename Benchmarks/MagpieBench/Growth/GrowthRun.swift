@@ -25,17 +25,17 @@ final class GrowthRun {
         }
     }
 
-    private func measure(_ range: Range<Int>, _ load: Writers.Load) throws -> [Figure] {
+    private func measure(_ range: Range<Int>, _ load: LoadGenerator) throws -> [Figure] {
         try wait(for: range.lowerBound, load)
         let before = meter()
-        let (window, seconds) = try load.window { try wait(for: range.upperBound, load) }
+        let (window, seconds) = try load.measure { try wait(for: range.upperBound, load) }
         let usage = ServerUsage(from: before, to: meter(), seconds: seconds)
         return [Figure("rate", "messages/s", Double(window.acknowledged) / seconds)]
             + usage.figures(per: "message", count: window.acknowledged) + window.latencies.figures
             + [Figure("errors", count: window.errors)]
     }
 
-    private func wait(for count: Int, _ load: Writers.Load) throws {
+    private func wait(for count: Int, _ load: LoadGenerator) throws {
         let total = windows.last?.upperBound ?? count
         while case let sent = try load.sent(), sent < count {
             while stepsShown <= sent * Self.steps / total {

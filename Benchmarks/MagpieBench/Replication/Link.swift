@@ -31,7 +31,7 @@ class Link: ChannelInboundHandler {
     private let report: (LinkEvent) -> Void
     private var output = ByteBuffer()
     private var willFlush = false
-    private var isOver = false
+    private(set) var isOver = false
 
     init(report: @escaping (LinkEvent) -> Void) {
         self.report = report
@@ -67,9 +67,10 @@ class Link: ChannelInboundHandler {
         if !isOver { report(event) }
     }
 
-    /// Ends the connection; nothing is reported any more.
+    /// Ends the connection after what was written; nothing is reported any more.
     func close() {
         isOver = true
+        flush()
         context?.close(promise: nil)
     }
 

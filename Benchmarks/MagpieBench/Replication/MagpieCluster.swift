@@ -1,8 +1,6 @@
-import ChatModel
 import Foundation
 import MagpieClient
 import NIOCore
-import WireProtocol
 
 /// Three nodes of Magpie, started by `magpie cluster`. Each connection is the WebSocket of a user
 /// with groups of their own; connections are dealt to the nodes, and a node passes on what
@@ -13,14 +11,15 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     let engine = ReplicationEngine.magpie
     private let setting: ClusterSetting
     private var nodes: MagpieNodes?
-    private var users: [MagpieLink.User] = []
+    private var writers: Writers?
 
     init(_ setting: ClusterSetting) { self.setting = setting }
 
     var servers: [Int32] { nodes?.servers ?? [] }
 
     var searchProbe: SearchProbe? {
-        nodes.map { SearchProbe(nodes: $0, user: users[0], loop: setting.loop) }
+        guard let nodes, let writers else { return nil }
+        return SearchProbe(nodes: nodes, user: writers.users[0], loop: setting.loop)
     }
 
     /// Settings in words.
@@ -37,27 +36,9 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
             directory: setting.directory,
             port: setting.port, loop: setting.loop)
         self.nodes = nodes
-        let (setting, clients) = (setting, nodes.clients)
-        users = try setting.loop.wait { try await Self.populate(setting, clients) }
-    }
-
-    // MARK: Users and groups
-
-    private static func populate(
-        _ setting: ClusterSetting, _ clients: [APIClient]
-    ) async throws -> [MagpieLink.User] {
-        let away = try await (1..<max(1, setting.options.members)).map(atOnce: 1) { number in
-            try await clients[0].register(named: "away\(number)").user
-        }
-        return try await (0..<setting.connections).map(atOnce: setting.connections) { index in
-            let api = clients[index % clients.count]
-            let token = try await api.register(named: "sender\(index)").token
-            var conversations: [ConversationID] = []
-            for _ in 0..<setting.options.conversations {
-                conversations.append(try await api.createGroup(with: away, token: token))
-            }
-            return MagpieLink.User(token: token, conversations: conversations)
-        }
+        writers = try Writers(
+            count: setting.connections, groups: setting.options.conversations,
+            members: setting.options.members, nodes: nodes, port: setting.port, loop: setting.loop)
     }
 
     // MARK: What a run asks for
@@ -96,16 +77,13 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     func makeLink(
         _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
     ) -> Link {
-        let port = setting.port(of: index + attempt)
-        let link = MagpieLink(
-            user: users[index], port: port, seed: UInt64(index << 16 | attempt), report: report)
-        link.connect(port: port, on: loop)
-        return link
+        guard let writers else { preconditionFailure("a cluster starts before it is dialled") }
+        return writers.makeLink(index, attempt: attempt, on: loop, report: report)
     }
 
     func verify(last: UInt64, open: Set<UInt64>, survivor: Int) throws -> Verdict {
-        guard let nodes else { throw EngineError("the cluster has not started") }
-        let times = try nodes.readBack(users, last: last, from: survivor)
+        guard let nodes, let writers else { throw EngineError("the cluster has not started") }
+        let times = try nodes.readBack(writers.users, last: last, from: survivor)
         var verdict = Verdict(lost: 0, repeated: 0, method: "every message read back")
         for number in 1...max(1, last) {
             let count = Int(times[Int(number)])

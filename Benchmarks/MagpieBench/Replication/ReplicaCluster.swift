@@ -1,13 +1,3 @@
-import NIOCore
-
-/// Makes the connections of a ``LoadGenerator``.
-protocol LinkSource: AnyObject {
-    /// The connection number `index` of a run, at its `attempt`th server.
-    func makeLink(
-        _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
-    ) -> Link
-}
-
 /// Three servers of one engine, started for a run and stopped after it.
 ///
 /// Called from the command's thread, which it may block; only `makeLink` is called on the event

@@ -1,7 +1,6 @@
 import Glibc
 import NIOCore
 import NIOPosix
-import Platform
 
 /// Runs the engines one after the other, in every repetition all of them: a slow minute of the
 /// machine hits all alike. Each time three fresh servers are started in an empty directory.
@@ -80,63 +79,47 @@ final class ReplicationRun {
         }
         progress.note("starting \(engine.rawValue)")
         try cluster.start()
-        try body(cluster)
-    }
-
-    /// Waits for a future of the load generator, for so long.
-    private func wait(_ future: EventLoopFuture<Void>, seconds: Int64) -> Bool {
-        let latch = Latch(1)
-        future.whenSuccess { latch.countDown() }
-        return latch.wait(.seconds(seconds))
-    }
-
-    private func makeGenerator(
-        _ cluster: any ReplicaCluster, inFlight: Int, after last: UInt64, resendAfter: Duration
-    ) throws -> LoadGenerator {
-        let generator = LoadGenerator(
-            cluster, on: group.any(),
-            connections: min(options.connections ?? cluster.engine.connections, inFlight),
-            resendAfter: resendAfter, after: last)
-        guard wait(group.any().flatSubmit { generator.open() }, seconds: 20) else {
-            throw EngineError("\(cluster.engine.rawValue): no connection within 20 s")
+        do {
+            try body(cluster)
+        } catch let error as EngineError {
+            throw EngineError("\(engine.rawValue): \(error)")
         }
-        return generator
+    }
+
+    private func connected<Value>(
+        to cluster: any ReplicaCluster, inFlight: Int, _ body: (LoadGenerator) throws -> Value
+    ) throws -> Value {
+        let connections = min(options.connections ?? cluster.engine.connections, inFlight)
+        return try LoadGenerator.connected(to: cluster, connections: connections, body)
     }
 
     // MARK: Load
 
     private func load(_ cluster: any ReplicaCluster) throws {
-        let loop = group.any()
         var last: UInt64 = 0
-        ServerMeter.waitUntilQuiet { ServerMeter(servers: cluster.servers, directory: root) }
+        let meter = { ServerMeter(servers: cluster.servers, directory: self.root) }
+        ServerMeter.waitUntilQuiet(meter)
         for inFlight in levels {
             progress.step("\(cluster.engine.rawValue), \(inFlight) in flight")
-            let generator = try makeGenerator(
-                cluster, inFlight: inFlight, after: last, resendAfter: .seconds(10))
-            try loop.submit { generator.start(inFlight: inFlight) }.wait()
-            Pause.seconds(options.warmUp)
-            let before = ServerMeter(servers: cluster.servers, directory: root)
-            let start = Meter.now()
-            try loop.submit { generator.beginWindow() }.wait()
-            let findable = try waitOutWindow(probing: cluster.searchProbe)
-            let window = try loop.submit { generator.endWindow() }.wait()
-            let seconds = Double(Meter.now() &- start) / 1e9
-            let after = ServerMeter(servers: cluster.servers, directory: root)
-            let isDrained = wait(loop.flatSubmit { generator.drain() }, seconds: 60)
-            last = try loop.submit {
-                generator.close()
-                return generator.lastNumber
-            }.wait()
-            guard isDrained, window.acknowledged > 0 else {
-                throw EngineError(
-                    "\(cluster.engine.rawValue) stopped answering at \(inFlight) in flight: "
-                        + window.reason)
+            var findable: Double?
+            let (window, seconds, before, after) = try connected(to: cluster, inFlight: inFlight) {
+                try $0.ask { [last] in $0.start(inFlight: inFlight, after: last) }
+                Pause.seconds(options.warmUp)
+                let before = meter()
+                let (window, seconds) = try $0.measure {
+                    findable = try waitOutWindow(probing: cluster.searchProbe)
+                }
+                let after = meter()
+                guard try $0.drain(within: 60) else {
+                    throw EngineError("no more answers at \(inFlight) in flight. \(window.reason)")
+                }
+                last = UInt64(try $0.sent())
+                return (window, seconds, before, after)
             }
             // Indexing, merges and flushes that the window left behind count, too.
-            ServerMeter.waitUntilQuiet { ServerMeter(servers: cluster.servers, directory: root) }
-            let rested = ServerMeter(servers: cluster.servers, directory: root)
+            ServerMeter.waitUntilQuiet(meter)
             var usage = ServerUsage(from: before, to: after, seconds: seconds)
-            usage.cpuSeconds = rested.cpuSeconds - before.cpuSeconds
+            usage.cpuSeconds = meter().cpuSeconds - before.cpuSeconds
             let shards = options.shards.map { ", \($0) shard\($0 == 1 ? "" : "s")" } ?? ""
             let (workload, engine) = ("\(inFlight) in flight\(shards)", cluster.engine.rawValue)
             let own = [
@@ -166,24 +149,21 @@ final class ReplicationRun {
 
     private func kill(_ cluster: any ReplicaCluster) throws {
         progress.step("\(cluster.engine.rawValue), kill -9 of the leader")
-        let loop = group.any()
-        let generator = try makeGenerator(
-            cluster, inFlight: Self.killInFlight, after: 0, resendAfter: .milliseconds(500))
-        try loop.submit { generator.start(inFlight: Self.killInFlight) }.wait()
-        Pause.seconds(2)
-        let victim = try cluster.leader()
-        try loop.submit { generator.watchGaps() }.wait()
-        _ = Glibc.kill(cluster.servers[victim], SIGKILL)
-        Pause.seconds(3)
-        // Until every slot is served again, and a little longer.
-        _ = try Pause.until(30) { try loop.submit { generator.isServing }.wait() }
-        Pause.seconds(1)
-        let gaps = try loop.submit { generator.readGaps() }.wait()
-        _ = wait(loop.flatSubmit { generator.drain() }, seconds: 30)
-        let (last, open) = try loop.submit {
-            defer { generator.close() }
-            return (generator.lastNumber, generator.unanswered)
-        }.wait()
+        let (victim, gaps, last, open) = try connected(to: cluster, inFlight: Self.killInFlight) {
+            load in
+            try load.ask { $0.start(inFlight: Self.killInFlight, patience: .milliseconds(500)) }
+            Pause.seconds(2)
+            let victim = try cluster.leader()
+            try load.ask { $0.watchGaps() }
+            _ = Glibc.kill(cluster.servers[victim], SIGKILL)
+            Pause.seconds(3)
+            // Until every slot is served again, and a little longer.
+            _ = try Pause.until(30) { try load.ask { $0.isServing } }
+            Pause.seconds(1)
+            let gaps = try load.ask { $0.longestGaps }
+            _ = try load.drain(within: 30)
+            return try load.ask { (victim, gaps, $0.lastNumber, $0.unanswered) }
+        }
         progress.note("reading \(cluster.engine.rawValue) back")
         let verdict = try cluster.verify(
             last: last, open: open, survivor: (victim + 1) % ClusterSetting.servers)

@@ -36,7 +36,7 @@ private let millisecond: UInt64 = 1_000_000
         let usage = ServerUsage(from: meter, to: meter, seconds: 2)
         let report = Report("chat")
         report.add(
-            [Delivery(tally: pair, lateness: Latencies(), usage: usage)], of: .magpie,
+            [Delivery(tally: pair, usage: usage)], of: .magpie,
             rates: [100, 2_000], seconds: 1, archived: [UInt8](repeating: 1, count: 101))
         #expect(report.values("100/s for 1 s", "p99") == [.infinity])
         #expect(report.values("2,000/s for 1 s", "p99") == [.infinity])
@@ -51,6 +51,28 @@ private let millisecond: UInt64 = 1_000_000
         pair.refuse(99, at: 990 * millisecond)
         #expect(pair.lost == 1)
         #expect(!pair.isSustained)
+    }
+
+    @Test("Late, missing and refused deliveries all count against the one in a hundred")
+    mutating func onTime() {
+        deliver(1..<99) { ($0 * 10 + 39) * millisecond }
+        pair.refuse(100, at: 990 * millisecond)
+        #expect(!pair.isOnTime)
+        var slower = pair
+        deliver(99..<100) { ($0 * 10 + 39) * millisecond }
+        slower.deliver(99, to: 0, at: (990 + 40) * millisecond)
+        #expect(pair.isOnTime)
+        #expect(!slower.isOnTime)
+        #expect(slower.onTimeShare == 0.98)
+    }
+
+    @Test("A trial ends as soon as too many deliveries are late, and a measurement goes on")
+    mutating func trial() {
+        deliver(1..<2) { _ in 100 * millisecond }
+        #expect(!pair.isOver(at: 100 * millisecond, isTrial: true))
+        deliver(2..<3) { _ in 100 * millisecond }
+        #expect(pair.isOver(at: 100 * millisecond, isTrial: true))
+        #expect(!pair.isOver(at: 100 * millisecond, isTrial: false))
     }
 
     @Test("Only delivered messages can be missing from the archive")

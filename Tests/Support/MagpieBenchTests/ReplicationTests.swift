@@ -150,12 +150,10 @@ private final class ScriptedLink: Link {
             if number == 7, times == 1 { return .closed(reason: "gone") }
             return .acknowledged(number)
         }
-        let generator = LoadGenerator(
-            cluster, on: loop, connections: 2, resendAfter: .seconds(10), after: 0)
-        var isOpen = false
-        generator.open().assumeIsolated().whenSuccess { isOpen = true }
+        let generator = LoadGenerator(cluster, on: loop, connections: 2)
+        generator.open()
         loop.run()
-        #expect(isOpen)
+        #expect(generator.openCount == 2)
         generator.beginWindow()
         generator.start(inFlight: 4)
         // Each turn of the loop answers what was sent; the loop never comes to rest by itself.
@@ -163,15 +161,36 @@ private final class ScriptedLink: Link {
             number > 100 ? nil : answer(number, times)
         }
         loop.advanceTime(by: .milliseconds(200))
-        let window = generator.endWindow()
-        var isDrained = false
-        generator.drain().assumeIsolated().whenSuccess { isDrained = true }
+        let window = generator.window
         for number in generator.unanswered { #expect(number > 100) }
         #expect(window.acknowledged == 100)
         #expect(window.errors == 21)
         #expect(cluster.dials == 3)
         #expect(Set(cluster.received.keys) == Set(1...generator.lastNumber))
-        #expect(!isDrained)
+        #expect(!generator.unanswered.isEmpty)
+        generator.close()
+        loop.run()
+    }
+
+    @Test("An open loop sends each message once, and one that is due during a reconnect after it")
+    func openLoop() throws {
+        let loop = EmbeddedEventLoop()
+        let cluster = ScriptedCluster { number, _ in
+            number == 3 ? .refused(number, reason: "no") : nil
+        }
+        let generator = LoadGenerator(cluster, on: loop, connections: 2)
+        generator.open()
+        loop.run()
+        generator.reconnect(1)
+        // By the real clock, all four are overdue.
+        let plan = Tally(Scene(kind: .direct, people: 2), numbers: 1..<5, rate: 100, start: 0)
+        generator.start(plan, interlude: nil)
+        #expect(cluster.received == [2: 1, 4: 1])
+        loop.advanceTime(by: .seconds(1))
+        #expect(cluster.received == [1: 1, 2: 1, 3: 1, 4: 1])
+        #expect(cluster.dials == 3)
+        #expect(generator.window.errors == 1)
+        #expect(generator.endPlan()?.refused == [3])
         generator.close()
         loop.run()
     }

@@ -40,7 +40,7 @@ final class FeedRun {
         }
         progress.step("requests while others write")
         let others = try Writers(
-            count: 1, groups: Self.othersGroups, api: nodes.clients[0], port: port, loop: loop)
+            count: 1, groups: Self.othersGroups, nodes: nodes, port: port, loop: loop)
         let rows = try others.write(inFlight: 1, during: whileOthersWrite)
         progress.step("first requests after a start")
         return try rows + [
@@ -51,10 +51,10 @@ final class FeedRun {
 
     private typealias Request = (FeedReader, FeedLink.Cursor) throws -> FeedLink.Exchange
 
-    private func whileOthersWrite(_ load: Writers.Load) throws -> [Row] {
+    private func whileOthersWrite(_ load: LoadGenerator) throws -> [Row] {
         func row(_ name: String, _ request: Request) throws -> Row {
             var results: Row = []
-            let (window, seconds) = try load.window {
+            let (window, seconds) = try load.measure {
                 results = try medians(name, of: repetitions, request)
             }
             let rate = Double(window.acknowledged) / seconds
@@ -81,7 +81,7 @@ final class FeedRun {
         }
         users = try users.map { ($0.reader, try $0.reader.visit($0.cursor).resume.cursor) }
         // A position that is still the newest at the start would spare a resume its reads.
-        _ = try load.window { Pause.seconds(1) }
+        _ = try load.measure { Pause.seconds(1) }
         return rows
     }
 

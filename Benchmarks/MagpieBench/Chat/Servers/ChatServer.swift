@@ -3,14 +3,12 @@ import NIOCore
 
 /// A running chat server with the people of one scene, all of whom can sign in.
 ///
-/// Called from the command's thread, which it may block; only `makeLink` is called on the event
-/// loop.
-protocol ChatServer: AnyObject {
-    /// The process from which all others of the server descend.
-    var process: ChildProcess { get }
+/// Called from the command's thread, which it may block; only links are made on the event loop.
+/// A link is `opened` once messages would reach it.
+protocol ChatServer: LinkSource {
+    /// The processes from which all others of the server and its database descend.
+    var processes: [ChildProcess] { get }
 
-    /// A connection of a person. It is `opened` once messages would reach it.
-    func makeLink(_ person: Int, report: @escaping (LinkEvent) -> Void) -> Link
     /// How often the archive holds each message up to `last`, by its number.
     func archived(last: UInt64) throws -> [UInt8]
     func stop()
@@ -21,7 +19,7 @@ struct ChatSetting: Sendable {
     let scene: Scene
     /// Empty and the server's own.
     let directory: String
-    /// For clients. A cluster also takes the next two, and three more 1,000 above.
+    /// For clients. A cluster also takes the next two, and it or a database those 1,000 above.
     let port: Int
     let loop: any EventLoop
 }
@@ -45,8 +43,8 @@ struct Scene: Sendable {
     /// Connection `n` is that of person `n % people`.
     var connections: Int { people * devices }
 
-    /// How many people each message must reach.
-    var receivers: Int { kind == .group ? people - 1 : 1 }
+    /// How many people a message must reach.
+    func receivers(of message: UInt64) -> Int { kind == .group ? people - 1 : 1 }
 
     /// People take turns.
     func sender(of message: UInt64) -> Int { Int(message % UInt64(people)) }

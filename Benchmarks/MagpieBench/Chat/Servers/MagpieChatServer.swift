@@ -36,7 +36,7 @@ final class MagpieChatServer: ChatServer {
         }
     }
 
-    var process: ChildProcess { nodes.process }
+    var processes: [ChildProcess] { [nodes.process] }
 
     /// Registers people, each of whom opens a direct conversation with each other one.
     private static func acquaint(
@@ -82,11 +82,14 @@ final class MagpieChatServer: ChatServer {
         }
     }
 
-    func makeLink(_ person: Int, report: @escaping (LinkEvent) -> Void) -> Link {
+    func makeLink(
+        _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
+    ) -> Link {
+        let person = index % users.count
         let port = setting.port + person % nodes.servers.count
         let link = ReceivingLink(
             user: users[person], port: port, seed: UInt64(person), report: report)
-        link.connect(port: port, on: setting.loop)
+        link.connect(port: port, on: loop)
         return link
     }
 

@@ -6,7 +6,7 @@ import NIOCore
 /// Neither server sets a journal mode. The file is created in WAL mode, which it keeps: a commit
 /// then takes one sync, fewer than with the rollback journal, and is as durable.
 final class XMPPServer: ChatServer {
-    let process: ChildProcess
+    let processes: [ChildProcess]
     private let setting: ChatSetting
     private let archive: Archive
 
@@ -43,7 +43,7 @@ final class XMPPServer: ChatServer {
         self.archive = archive
         let process = try ChildProcess.server(
             program, arguments, log: "\(setting.directory)/server.log")
-        self.process = process
+        processes = [process]
         var failure = ""
         let isReady = Pause.until(60) {
             do {
@@ -65,9 +65,12 @@ final class XMPPServer: ChatServer {
         }
     }
 
-    func makeLink(_ person: Int, report: @escaping (LinkEvent) -> Void) -> Link {
-        let link = XMPPLink(person: person, scene: setting.scene, report: report)
-        link.connect(port: setting.port, on: setting.loop)
+    func makeLink(
+        _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
+    ) -> Link {
+        let scene = setting.scene
+        let link = XMPPLink(person: index % scene.people, scene: scene, report: report)
+        link.connect(port: setting.port, on: loop)
         return link
     }
 
@@ -96,5 +99,5 @@ final class XMPPServer: ChatServer {
     }
 
     /// Not SIGTERM: the data is thrown away, and taking leave of a full room takes long.
-    func stop() { process.kill() }
+    func stop() { processes[0].kill() }
 }
