@@ -97,7 +97,9 @@ get_server_peers() {
     [ -e /usr/sbin/ejabberdctl ] || services+=(ejabberd)
     [ -e /usr/bin/epmd ] || services+=(epmd.socket epmd)
     [ -e /usr/bin/prosody ] || services+=(prosody)
-    install_packages nginx etcd-server ejabberd erlang-p1-sqlite3 prosody lua-dbi-sqlite3 sqlite3
+    [ -e /usr/bin/pg_ctlcluster ] || services+=(postgresql)
+    install_packages nginx etcd-server ejabberd erlang-p1-sqlite3 erlang-p1-pgsql postgresql prosody \
+        lua-dbi-sqlite3 sqlite3
     [ ${#services[@]} != 0 ] && [ -d /run/systemd/system ] || return 0
     [ "$(id -u)" = 0 ] || stop=(sudo "${stop[@]}")
     "${stop[@]}" "${services[@]}" || say "These services may still run, and are not needed: ${services[*]}"

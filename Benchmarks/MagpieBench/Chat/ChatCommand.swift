@@ -14,6 +14,7 @@ struct ChatCommand: ParsableCommand {
 
             Needed: the program magpie (built beside this one), and for the others
               apt-get install ejabberd erlang-p1-sqlite3 prosody lua-dbi-sqlite3 sqlite3
+              apt-get install erlang-p1-pgsql postgresql
 
             Examples:
               magpie-bench chat
@@ -22,7 +23,7 @@ struct ChatCommand: ParsableCommand {
               magpie-bench chat --seconds 30 --json > results.jsonl
             """)
 
-    @Option(help: "Engines after commas: magpie, magpie-cluster (three nodes), ejabberd, prosody.")
+    @Option(help: "Engines after commas: magpie, magpie-cluster (three nodes), ejabberd, ejabberd-postgresql, prosody.")
     var engines = "magpie,magpie-cluster,ejabberd,prosody"
 
     @Option(help: "One-to-one messages a second, numbers after commas; 0: none.")

@@ -54,7 +54,9 @@ final class ChatComparison {
         case .magpie, .cluster:
             let nodes = engine == .magpie ? 1 : ClusterSetting.servers
             return try MagpieChatServer(try options.servers.program(), nodes: nodes, setting)
-        case .ejabberd: return try XMPPServer.ejabberd(setting)
+        case .ejabberd: return try XMPPServer.ejabberd(on: .sqlite(setting), setting)
+        case .ejabberdOnPostgreSQL:
+            return try XMPPServer.ejabberd(on: .postgreSQL(setting), setting)
         case .prosody: return try XMPPServer.prosody(setting)
         }
     }

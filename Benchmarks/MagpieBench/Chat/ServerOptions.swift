@@ -15,7 +15,7 @@ struct ServerOptions: ParsableArguments {
     var magpie: String?
 
     @Option(
-        help: "The first port on 127.0.0.1. Several servers take up to 36, and as many 1,000 above."
+        help: "The first port on 127.0.0.1. Several servers take up to 45, and as many 1,000 above."
     )
     var port = 23_000
 

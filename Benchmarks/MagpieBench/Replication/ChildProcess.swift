@@ -77,9 +77,9 @@ final class ChildProcess {
         if process.isRunning { Glibc.kill(identifier, SIGCONT) }
     }
 
-    /// SIGKILL, if it still runs; returns when it has ended.
-    func kill() {
-        if process.isRunning { Glibc.kill(identifier, SIGKILL) }
+    /// Sends a signal that ends it, if it still runs; returns when it has ended.
+    func kill(_ signal: Int32 = SIGKILL) {
+        if process.isRunning { Glibc.kill(identifier, signal) }
         wait()
     }
 }

@@ -55,6 +55,7 @@ enum ChatEngineKind: String, CaseIterable, Sendable {
     case magpie
     case cluster = "magpie-cluster"
     case ejabberd
+    case ejabberdOnPostgreSQL = "ejabberd-postgresql"
     case prosody
 
     /// What has happened to a message when it is delivered.
@@ -63,6 +64,7 @@ enum ChatEngineKind: String, CaseIterable, Sendable {
         case .magpie: "synced to the log and applied"
         case .cluster: "synced to two of three logs and applied"
         case .ejabberd, .prosody: "committed to SQLite (WAL, synchronous=FULL)"
+        case .ejabberdOnPostgreSQL: "committed to PostgreSQL (fsync and synchronous_commit on)"
         }
     }
 
@@ -71,11 +73,12 @@ enum ChatEngineKind: String, CaseIterable, Sendable {
         switch self {
         case .magpie, .cluster: []
         case .ejabberd: ["ejabberd", "erlang-p1-sqlite3", "sqlite3"]
+        case .ejabberdOnPostgreSQL: ["ejabberd", "erlang-p1-pgsql", "postgresql"]
         case .prosody: ["prosody", "lua-dbi-sqlite3", "sqlite3"]
         }
     }
 
-    /// The version of its Debian package; throws if one of its packages is missing.
+    /// The version of its Debian package, and of a database server's; throws if one of its packages is missing.
     func packageVersion(log: String) throws(UsageError) -> String {
         let versions = packages.map { package -> Substring? in
             let arguments = ["--show", "--showformat=${db:Status-Status} ${Version}", package]
@@ -89,6 +92,9 @@ enum ChatEngineKind: String, CaseIterable, Sendable {
                 "\(rawValue): not installed; apt-get install \(missing), "
                     + "or leave it out of --engines")
         }
-        return String(version)
+        guard self == .ejabberdOnPostgreSQL, let database = versions.last ?? nil else {
+            return String(version)
+        }
+        return "\(version), PostgreSQL \(database)"
     }
 }

@@ -4,18 +4,30 @@ import Foundation
 // throttles. Accounts are written into its storage, with passwords that cost nothing to check.
 // Rooms do not broadcast presence: 1,000 members would send each other a million stanzas first.
 extension XMPPServer {
+    /// Takes over the database, and stops it even if ejabberd does not start.
+    static func ejabberd(on database: XMPPDatabase, _ setting: ChatSetting) throws -> XMPPServer {
+        do {
+            return try startEjabberd(on: database, setting)
+        } catch {
+            database.stop()
+            throw error
+        }
+    }
+
     /// Started with `erl`, because `ejabberdctl` changes the user and leaves `epmd` running.
-    static func ejabberd(_ setting: ChatSetting) throws -> XMPPServer {
+    private static func startEjabberd(on database: XMPPDatabase, _ setting: ChatSetting) throws
+        -> XMPPServer
+    {
         let root = setting.directory
-        let archive = try Archive(in: root, table: "archive", column: "xml")
-        try archive.run(
-            ".read /usr/share/ejabberd/sql/lite.sql",
+        let archive = Archive(database: database, table: "archive", column: "xml")
+        try database.run(
+            database.ejabberdSchema,
             """
             INSERT INTO users (username, password) SELECT 'user' || value, '\(XMPPLink.password)'
-            FROM generate_series(0, \(setting.scene.people - 1))
+            FROM generate_series(0, \(setting.scene.people - 1)) AS value
             """)
         try Files.write(
-            ejabberdConfiguration(setting, database: archive.path), to: "\(root)/ejabberd.yml")
+            ejabberdConfiguration(setting, database), to: "\(root)/ejabberd.yml")
         let assignment = Files.lines("/usr/sbin/ejabberdctl").first { $0.hasPrefix("ERL_LIBS=") }
         guard let libraries = assignment?.split(separator: "'").last else {
             throw EngineError("/usr/sbin/ejabberdctl does not say where ejabberd is")
@@ -34,7 +46,7 @@ extension XMPPServer {
         return try XMPPServer("/usr/bin/erl", arguments, archive: archive, setting)
     }
 
-    private static func ejabberdConfiguration(_ setting: ChatSetting, database: String) -> String {
+    private static func ejabberdConfiguration(_ setting: ChatSetting, _ database: XMPPDatabase) -> String {
         """
         hosts: [\(XMPPLink.host)]
         loglevel: warning
@@ -52,8 +64,7 @@ extension XMPPServer {
         auth_method: sql
         auth_password_format: plain
         default_db: sql
-        sql_type: sqlite
-        sql_database: "\(database)"
+        \(database.ejabberdSettings)
         modules:
           mod_roster: {}
           mod_mam: {default: always}
@@ -71,7 +82,7 @@ extension XMPPServer {
 
     static func prosody(_ setting: ChatSetting) throws -> XMPPServer {
         let root = setting.directory
-        let archive = try Archive(in: root, table: "prosodyarchive", column: "value")
+        let archive = Archive(database: try .sqlite(setting), table: "prosodyarchive", column: "value")
         let accounts = try Files.makeDirectory("\(root)/\(XMPPLink.host)/accounts")
         let account = "\(root)/account.dat"
         try Files.write(#"return { password = "\#(XMPPLink.password)" }"#, to: account)
@@ -80,12 +91,12 @@ extension XMPPServer {
                 atPath: "\(accounts)/user\(person).dat", withDestinationPath: account)
         }
         let file = "\(root)/prosody.cfg.lua"
-        try Files.write(prosodyConfiguration(setting, database: archive.path), to: file)
+        try Files.write(prosodyConfiguration(setting), to: file)
         return try XMPPServer(
             "/usr/bin/prosody", ["--config", file, "-F"], archive: archive, setting)
     }
 
-    private static func prosodyConfiguration(_ setting: ChatSetting, database: String) -> String {
+    private static func prosodyConfiguration(_ setting: ChatSetting) -> String {
         // Prosody's own setting saves memory, and Lua's saves processor time.
         let collector = setting.scene.kind == .idle ? "{}" : "{ threshold = 200, speed = 100 }"
         return """
@@ -102,7 +113,7 @@ extension XMPPServer {
             allow_unencrypted_plain_auth = true
             authentication = "internal_plain"
             storage = { archive = "sql", muc_log = "sql" }
-            sql = { driver = "SQLite3", database = "\(database)" }
+            sql = { driver = "SQLite3", database = "\(XMPPDatabase.sqlitePath(setting))" }
             default_archive_policy = true
             archive_expires_after = "never"
             gc = \(collector)

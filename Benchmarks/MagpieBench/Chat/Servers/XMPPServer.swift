@@ -1,40 +1,20 @@
 import Foundation
 import NIOCore
 
-/// ejabberd or Prosody, with its archive in SQLite.
-///
-/// Neither server sets a journal mode. The file is created in WAL mode, which it keeps: a commit
-/// then takes one sync, fewer than with the rollback journal, and is as durable.
+/// ejabberd or Prosody, with its archive in a database.
 final class XMPPServer: ChatServer {
-    let processes: [ChildProcess]
+    /// Where in the database the stanzas are.
+    struct Archive {
+        let database: XMPPDatabase
+        let table: String
+        let column: String
+    }
+
+    private let process: ChildProcess
     private let setting: ChatSetting
     private let archive: Archive
 
-    /// The database, and where in it the stanzas are.
-    struct Archive {
-        let path: String
-        let table: String
-        let column: String
-
-        init(in directory: String, table: String, column: String) throws {
-            path = try Files.makeDirectory(directory) + "/archive.sqlite"
-            self.table = table
-            self.column = column
-            // The servers use the same library, and leave its default for `synchronous` alone.
-            let modes = try run("PRAGMA journal_mode = WAL", "PRAGMA synchronous")
-            guard modes == ["wal", "2"] else {
-                throw EngineError("SQLite does not sync a WAL at each commit here: \(modes)")
-            }
-        }
-
-        /// The lines that the statements print.
-        @discardableResult
-        func run(_ statements: String...) throws -> [String] {
-            let arguments = ["-init", "/dev/null", "-bail", path] + statements
-            let output = try ChildProcess.output("/usr/bin/sqlite3", arguments, log: path + ".log")
-            return output.split(separator: 0x0A).map { String(decoding: $0, as: UTF8.self) }
-        }
-    }
+    var processes: [ChildProcess] { [process, archive.database.process].compactMap { $0 } }
 
     /// Returns when the first person can sign in.
     init(_ program: String, _ arguments: [String], archive: Archive, _ setting: ChatSetting) throws
@@ -43,7 +23,7 @@ final class XMPPServer: ChatServer {
         self.archive = archive
         let process = try ChildProcess.server(
             program, arguments, log: "\(setting.directory)/server.log")
-        processes = [process]
+        self.process = process
         var failure = ""
         let isReady = Pause.until(60) {
             do {
@@ -75,13 +55,8 @@ final class XMPPServer: ChatServer {
     }
 
     func archived(last: UInt64) throws -> [UInt8] {
-        let (column, prefix) = (archive.column, XMPPLink.idPrefix)
-        let numbers = try archive.run(
-            """
-            SELECT substr(\(column), instr(\(column), '\(prefix)') + \(prefix.count), 16)
-            FROM \(archive.table)
-            WHERE instr(\(column), '\(prefix)') > 0 AND length(\(column)) > \(Bodies.bytes)
-            """)
+        let numbers = try archive.database.messageNumbers(
+            table: archive.table, column: archive.column)
         // The sender and the receiver each have an archive; a room has one for all.
         return try Self.count(numbers, copies: setting.scene.kind == .direct ? 2 : 1, last: last)
     }
@@ -99,5 +74,8 @@ final class XMPPServer: ChatServer {
     }
 
     /// Not SIGTERM: the data is thrown away, and taking leave of a full room takes long.
-    func stop() { processes[0].kill() }
+    func stop() {
+        process.kill()
+        archive.database.stop()
+    }
 }
