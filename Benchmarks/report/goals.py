@@ -94,6 +94,7 @@ MEMBERS, OTHERS = "*members*|!*no-hit", f"{CLASSES}|!*members*"
 RATES, SHORT = "*/s for *", "*/s for *|!* 60 s"
 FAULTS = "lost|repeated|unanswered|* in the archive"
 TIME = "processor time"
+DAY = "working day"
 NO_ERRORS = Goal("*", "errors", most(), at_most=0, name="refusals and broken connections")
 
 GOALS: dict[str, list[Goal]] = {
@@ -155,6 +156,7 @@ GOALS: dict[str, list[Goal]] = {
         Goal(RATES, "p99", lead(), 4, name="p99: least ratio to a peer at a rate that it sustains"),
         Goal(RATES, TIME, lead(), 3, name="processor time: the same"),
         Goal("*", "* highest rate", lead(), 10, name="the same, each at its highest rate"),
+        Goal(DAY, "highest pace", lead(), 10),
         Goal("idle", "memory per connection", own(), at_most=6),
         Goal("*", FAULTS, most(), at_most=0, name="messages lost or repeated on one node"),
         Goal("*", FAULTS, most("magpie-cluster"), at_most=0, name="the same on three nodes"),

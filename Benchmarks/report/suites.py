@@ -22,7 +22,7 @@ from .figures import (
     select,
     spread,
 )
-from .goals import CLASSES, RATES, TABLES, TIME, WRITTEN
+from .goals import CLASSES, DAY, RATES, TABLES, TIME, WRITTEN
 
 MINUTE = "10,000/s for 60 s"
 ORDERS = {
@@ -172,9 +172,15 @@ def chat(rows: list[Row]) -> Figures:
         )
     ejabberd, prosody = (centre(most[0].of(p) if most else []) for p in ("ejabberd", "prosody"))
     minute = select(rows, MINUTE, f"delivered|p50|p99|{TIME}*|memory")
+    costs = f"highest pace|{TIME}"
+    day = select(rows, DAY, f"{costs}|* the limit|on time|p99|* received", "{metric}")
     return Figures(
-        {"peers": Group("Chat", shared)},
-        {"engines": by_engine(select(own, "*|!* 60 s"), spread), "minute": by_metric(minute)},
+        {"peers": Group("Chat", select(rows, DAY, costs) + shared)},
+        {
+            "day": by_engine(day, spread) if day else "The saved results lack this scene: it is not measured.",
+            "engines": by_engine(select(own, "*|!* 60 s"), spread),
+            "minute": by_metric(minute),
+        },
         f"{headline} On SQLite, ejabberd delivers at most {ejabberd} and Prosody {prosody}.",
     )
 

@@ -12,6 +12,12 @@ struct ChatCommand: ParsableCommand {
             connections. Every engine syncs a message to disk before it delivers it. Prints a \
             table in Markdown.
 
+            With --day, it plays a company's working day instead: real text in direct \
+            conversations and groups, with typing, marks, reactions, pages and reconnects. It \
+            measures the processor time at one pace, for three times --seconds. Then it searches \
+            the highest pace at which 99 % of deliveries take under 50 ms. That takes about a \
+            minute for each engine.
+
             Needed: the program magpie (built beside this one), and for the others
               apt-get install ejabberd erlang-p1-sqlite3 prosody lua-dbi-sqlite3 sqlite3
               apt-get install erlang-p1-pgsql postgresql
@@ -20,11 +26,17 @@ struct ChatCommand: ParsableCommand {
               magpie-bench chat
               magpie-bench chat --engines magpie,prosody --rates 200,400 --seconds 3
               magpie-bench chat --rates 0 --group 0 --idle 15000 --devices 1
+              magpie-bench chat --day --corpus chitchat.jsonl
+              magpie-bench chat --day --engines magpie --magpie old/magpie
               magpie-bench chat --seconds 30 --json > results.jsonl
             """)
 
-    @Option(help: "Engines after commas: magpie, magpie-cluster (three nodes), ejabberd, ejabberd-postgresql, prosody.")
-    var engines = "magpie,magpie-cluster,ejabberd,prosody"
+    @Option(
+        help: """
+            Engines after commas: magpie, magpie-cluster (three nodes), ejabberd, \
+            ejabberd-postgresql, prosody. Otherwise all, but ejabberd-postgresql only with --day.
+            """)
+    var engines: String?
 
     @Option(help: "One-to-one messages a second, numbers after commas; 0: none.")
     var rates = "100,500,1000,2000,5000"
@@ -50,6 +62,8 @@ struct ChatCommand: ParsableCommand {
     @Option(help: "Seconds of messages that a fresh server gets first, not counted.")
     var warmUp = 1.0
 
+    @OptionGroup(title: "The working day") var day: DayOptions
+
     @OptionGroup var servers: ServerOptions
 
     func validate() throws {
@@ -61,12 +75,15 @@ struct ChatCommand: ParsableCommand {
         try ServerOptions.check(devices, in: 1...64, "--devices")
         try ServerOptions.check(seconds, in: 0.1...600, "--seconds")
         try ServerOptions.check(warmUp, in: 0...600, "--warm-up")
-        if try scenes().isEmpty { throw ValidationError("--rates, --group and --idle are all 0") }
+        if try !day.isPlayed && scenes().isEmpty {
+            throw ValidationError("--rates, --group and --idle are all 0")
+        }
     }
 
     func engineList() throws -> [ChatEngineKind] {
-        try engines.split(separator: ",", omittingEmptySubsequences: false)
+        try engines?.split(separator: ",", omittingEmptySubsequences: false)
             .map(ChatEngineKind.engine).distinct
+            ?? ChatEngineKind.allCases.filter { day.isPlayed || $0 != .ejabberdOnPostgreSQL }
     }
 
     /// Ascending.
@@ -88,7 +105,7 @@ struct ChatCommand: ParsableCommand {
             Terminal.error(
                 "This build is for tests, and too slow to measure: Tools/build magpie-bench")
         #endif
-        try allowOpenFiles(for: max(people, group, idle))
+        try allowOpenFiles(for: day.isPlayed ? day.company : max(people, group, idle))
         try servers.measure("chat") { try ChatComparison(self, in: $0, report: $1).perform() }
     }
 
@@ -103,7 +120,7 @@ struct ChatCommand: ParsableCommand {
         guard setrlimit(resource, &limit) == 0 else {
             throw UsageError(
                 "\(connections) connections need \(needed) open files, and the hard limit is "
-                    + "\(limit.rlim_max); raise it, or lower --idle and --group")
+                    + "\(limit.rlim_max); raise it, or lower --idle, --group or --company")
         }
     }
 }

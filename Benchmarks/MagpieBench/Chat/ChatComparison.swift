@@ -16,7 +16,9 @@ final class ChatComparison {
         self.root = root
         self.report = report
         let engines = try options.engineList()
-        plays = try options.scenes().flatMap { scene in engines.map { ($0, scene) } }
+        let scenes =
+            try options.day.isPlayed ? [options.day.scene(report: report)] : options.scenes()
+        plays = scenes.flatMap { scene in engines.map { ($0, scene) } }
         progress = Progress(weights: plays.map { $0.scene.kind == .direct ? 2 : 1 })
         let log = "\(root)/version.log"
         for engine in engines {
@@ -65,6 +67,14 @@ final class ChatComparison {
         let scene = setting.scene
         let server = try start(engine, setting)
         defer { server.stop() }
+        if let day = scene.day {
+            progress.note("\(engine.rawValue), day: \(scene.connections) sign-ins")
+            return try DayRun(
+                options: options, engine: engine.rawValue, scene: scene, server: server,
+                office: Office(day, server: server), meter: { self.meter(server) },
+                progress: progress, report: report
+            ).perform()
+        }
         // A server gives back memory that it needed to start.
         if scene.kind == .idle { Pause.seconds(options.seconds) }
         let before = Double(meter(server).residentBytes)
@@ -107,7 +117,9 @@ final class ChatComparison {
             let usage = ServerUsage(from: before, to: meter(server), seconds: seconds)
             runs.append(Delivery(tally: tally, usage: usage))
             let window = try load.ask { $0.window }
-            if window.errors > 0 { report.note("\(engine.rawValue) at \(rate)/s: \(window.reason)") }
+            if window.errors > 0 {
+                report.note("\(engine.rawValue) at \(rate)/s: \(window.reason)")
+            }
             if !tally.isSustained { break }
         }
         progress.note("\(engine.rawValue), \(scene.kind): reading the archive")

@@ -125,10 +125,10 @@ struct ServerMeter {
     var othersCPUSeconds: Double { machineCPUSeconds - cpuSeconds - clientCPUSeconds }
 
     /// What is left to do of starting and signing in must not count for the first measurement.
-    static func waitUntilQuiet(_ meter: () -> ServerMeter) {
+    static func waitUntilQuiet(over seconds: Double = 1.5, _ meter: () -> ServerMeter) {
         _ = Pause.until(40) {
             let before = meter().cpuSeconds
-            Pause.seconds(1.5)
+            Pause.seconds(seconds)
             return meter().cpuSeconds - before < 0.1
         }
     }

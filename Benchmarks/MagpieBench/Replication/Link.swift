@@ -98,7 +98,8 @@ class Link: ChannelInboundHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { end("\(error)") }
 
-    private func end(_ reason: String) {
+    /// Ends the connection, and tells the load generator why.
+    func end(_ reason: String) {
         tell(.closed(reason: reason))
         close()
         context = nil

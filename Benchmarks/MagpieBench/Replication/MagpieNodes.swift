@@ -100,14 +100,17 @@ final class MagpieNodes {
     }
 
     /// Reads the users' conversations from a node: how often each message up to `last` is there.
-    func readBack(_ users: [MagpieLink.User], last: UInt64, from node: Int) throws -> [UInt8] {
+    func readBack(
+        _ users: [MagpieLink.User], last: UInt64, from node: Int,
+        text: @escaping @Sendable (UInt64) -> [UInt8] = Bodies.body
+    ) throws -> [UInt8] {
         let api = clients[node]
-        return try loop.wait { try await Self.count(users, last, api) }
+        return try loop.wait { try await Self.count(users, last, api, text) }
     }
 
     /// How often each number stands in the conversations, and whether a text is another's.
     private static func count(
-        _ users: [MagpieLink.User], _ last: UInt64, _ api: APIClient
+        _ users: [MagpieLink.User], _ last: UInt64, _ api: APIClient, _ text: (UInt64) -> [UInt8]
     ) async throws -> [UInt8] {
         var times = [UInt8](repeating: 0, count: Int(last) + 2)
         for user in users {
@@ -122,7 +125,7 @@ final class MagpieNodes {
                             continue
                         }
                         guard cid == MagpieLink.cid(cid.low), cid.low <= last,
-                            Array(message.content.text.utf8) == Bodies.body(cid.low)
+                            Array(message.content.text.utf8) == text(cid.low)
                         else { throw EngineError("a message that nobody sent: \(cid)") }
                         times[Int(cid.low)] &+= 1
                     }

@@ -76,7 +76,10 @@ def publish(options: argparse.Namespace, results: Results, steps: list[plan.Step
 def draw(results: Results, steps: list[plan.Step], target: Path, only_checks: bool) -> None:
     """Writes the pages below `target`, or compares them with what it would write."""
     folder = target / pages.FOLDER
-    if missing := [step for step in steps if not results.has(step)]:
+    # The pages say "not measured" of a command without any result, but show none in part.
+    saved = {(part, one.command) for part, own in results.parts.items() for one in own}
+    begun = [step for step in steps if (step.command.part, step.command.name) in saved] or steps
+    if missing := [step for step in begun if not results.has(step)]:
         is_drawn = any(pages.NOTICE[:25] in path.read_text() for path in folder.glob("*.md"))
         if only_checks and not is_drawn:
             return print("No page is made from saved results, and these are incomplete.")

@@ -106,6 +106,14 @@ COMMANDS = [
     ),
     Command(
         "chat",
+        "working day",
+        f"chat --day {CORPUS} --seed {{round}}",
+        "--company 20 --pace 50 --lowest-pace 50 --highest-pace 200 --seconds 0.5",
+        300,
+        ("ejabberd", "ejabberd-postgresql", "prosody"),
+    ),
+    Command(
+        "chat",
         "one minute",
         "chat --engines magpie --rates 10000 --seconds 60 --group 0 --idle 0",
         "--rates 500 --seconds 1 --people 10",

@@ -307,6 +307,16 @@ def test_terminal_page_and_json_show_any_workload_and_metric(tmp_path):
     assert json.loads(lines[-1]).items() >= {"reached": "1.40", "isReached": False}.items()
 
 
+def test_the_working_day_is_judged_by_the_best_peer_even_if_that_is_never_on_time(tmp_path):
+    path = tmp_path / "chat.jsonl"
+    goal = "| working day: highest pace, ratio to the best peer |"
+    for paces, verdict in [([4, 10], "**missed** | ≥ 10 | 8.00 |"), ([0, 0], "met | ≥ 10 | ∞ |")]:
+        engines = {"magpie": [80], "ejabberd": paces[:1], "ejabberd-postgresql": paces[1:]}
+        path.write_text(records("chat", "working day", "highest pace", "messages/s", **engines))
+        outcome, lines = render("chat", path, "--html", tmp_path / "page.html")
+        assert f"{goal} {verdict}" in lines, outcome.stderr
+
+
 def test_sizes_are_compared_with_the_first(tmp_path):
     path, plot = tmp_path / "scale.jsonl", tmp_path / "scale.svg"
     sizes = {"3 nodes": [300], "6 nodes": [150]}

@@ -98,7 +98,10 @@ private let millisecond: UInt64 = 1_000_000
     func xmpp(step: Int) throws {
         let heard = Heard()
         let scene = Scene(kind: .group, people: 3)
-        let bench = try Bench(XMPPLink(person: 2, scene: scene, report: heard.note))
+        let bench = try Bench(
+            XMPPLink(
+                person: 2, scene: scene, seats: ["all@conference.localhost/user2"],
+                report: heard.note))
         let stream = "<?xml version='1.0'?><stream:stream id='1'>"
         let greeting = """
             \(stream)<stream:features><mechanisms><m>PLAIN</m></mechanisms></stream:features>\
@@ -159,7 +162,7 @@ private let millisecond: UInt64 = 1_000_000
     @Test("A message that only one of two archives holds is missing")
     func copies() throws {
         let rows = ["1", "1", "2", "3", "3", "3"]
-        #expect(try XMPPServer.count(rows, copies: 2, last: 4) == [0, 1, 0, 2, 0])
-        #expect(throws: EngineError.self) { try XMPPServer.count(["5"], copies: 1, last: 4) }
+        #expect(try XMPPServer.count(rows, last: 4) { _ in 2 } == [0, 1, 0, 2, 0])
+        #expect(throws: EngineError.self) { try XMPPServer.count(["5"], last: 4) { _ in 1 } }
     }
 }

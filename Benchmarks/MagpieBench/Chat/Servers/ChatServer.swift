@@ -9,6 +9,11 @@ protocol ChatServer: LinkSource {
     /// The processes from which all others of the server and its database descend.
     var processes: [ChildProcess] { get }
 
+    /// A connection of somebody's client during the working day.
+    func makeLink(
+        for client: DayClient, attempt: Int, on loop: any EventLoop,
+        report: @escaping (LinkEvent) -> Void
+    ) -> Link
     /// How often the archive holds each message up to `last`, by its number.
     func archived(last: UInt64) throws -> [UInt8]
     func stop()
@@ -33,21 +38,36 @@ struct Scene: Sendable {
         case group
         /// Nobody writes.
         case idle
+        /// People follow the script of a ``WorkingDay``.
+        case day
     }
 
     let kind: Kind
     let people: Int
     /// Connections of each person; more than one only where nobody writes.
     var devices = 1
+    var day: WorkingDay?
 
     /// Connection `n` is that of person `n % people`.
-    var connections: Int { people * devices }
+    var connections: Int { day?.online ?? people * devices }
 
     /// How many people a message must reach.
-    func receivers(of message: UInt64) -> Int { kind == .group ? people - 1 : 1 }
+    func receivers(of message: UInt64) -> Int {
+        guard let day else { return kind == .group ? people - 1 : 1 }
+        return day.onlineCount(in: day.message(message).conversation) - 1
+    }
 
-    /// People take turns.
-    func sender(of message: UInt64) -> Int { Int(message % UInt64(people)) }
+    /// Without a script, people take turns.
+    func sender(of message: UInt64) -> Int {
+        day?.message(message).writer ?? Int(message % UInt64(people))
+    }
+
+    func text(of message: UInt64) -> [UInt8] { day?.text(message) ?? Bodies.body(message) }
+
+    /// Whether a message goes to a direct conversation.
+    func isDirect(_ message: UInt64) -> Bool {
+        day.map { $0.members[$0.message(message).conversation].count == 2 } ?? (kind == .direct)
+    }
 }
 
 /// The engines of the comparison.
@@ -78,7 +98,7 @@ enum ChatEngineKind: String, CaseIterable, Sendable {
         }
     }
 
-    /// The version of its Debian package, and of a database server's; throws if one of its packages is missing.
+    /// The version of its Debian package, and that of PostgreSQL. Throws if a package is missing.
     func packageVersion(log: String) throws(UsageError) -> String {
         let versions = packages.map { package -> Substring? in
             let arguments = ["--show", "--showformat=${db:Status-Status} ${Version}", package]

@@ -6,23 +6,31 @@ import WireProtocol
 
 /// One node of Magpie or three. People are dealt to the nodes.
 ///
-/// Hashing a thousand passwords takes minutes, so large scenes consist of guests, who have none.
-/// Guests cannot write to each other; the people of a direct scene have passwords.
+/// Hashing a thousand passwords takes minutes, so the group and the idle scene consist of guests,
+/// who have none. Guests cannot write to each other, so the working day has weak hashes instead. It
+/// signs in only with tokens.
 final class MagpieChatServer: ChatServer {
     private let setting: ChatSetting
     private let nodes: MagpieNodes
     private let users: [MagpieLink.User]
+    private var names: MagpieDayLink.Names = .init(users: [], conversations: [])
 
     init(_ program: String, nodes count: Int, _ setting: ChatSetting) throws {
         self.setting = setting
+        let weak = ["/usr/bin/env", "MAGPIE_PASSWORD_HASHING=weak"]
         let nodes = try MagpieNodes(
             program, count: count, directory: setting.directory, port: setting.port,
-            loop: setting.loop)
+            loop: setting.loop, launch: .init(wrapper: setting.scene.kind == .day ? weak : []))
         self.nodes = nodes
         let (scene, clients, pools) = (setting.scene, nodes.clients, nodes.pools)
         do {
-            if scene.kind == .direct {
-                users = try setting.loop.wait { try await Self.acquaint(scene.people, clients) }
+            if scene.kind == .direct || scene.kind == .day {
+                let members =
+                    scene.day?.members
+                    ?? (0..<scene.people).flatMap { one in (0..<one).map { [$0, one] } }
+                (users, names) = try setting.loop.wait {
+                    try await Self.acquaint(scene.people, members, clients)
+                }
             } else {
                 let owner = try setting.loop.wait { try await clients[0].register(named: "owner") }
                 try nodes.makeOperator("owner")
@@ -38,25 +46,29 @@ final class MagpieChatServer: ChatServer {
 
     var processes: [ChildProcess] { [nodes.process] }
 
-    /// Registers people, each of whom opens a direct conversation with each other one.
+    /// Registers people, and creates a conversation for each list of members.
     private static func acquaint(
-        _ count: Int, _ clients: [APIClient]
-    ) async throws -> [MagpieLink.User] {
+        _ count: Int, _ members: [[Int]], _ clients: [APIClient]
+    ) async throws -> ([MagpieLink.User], MagpieDayLink.Names) {
         let accounts = try await (0..<count).map(atOnce: 4) { person in
             try await clients[person % clients.count].register(named: "user\(person)")
         }
-        return try await (0..<count).map(atOnce: 32) { person in
-            let (api, token) = (clients[person % clients.count], accounts[person].token)
-            var conversations: [ConversationID] = []
-            for other in accounts.indices where other != person {
-                let change = ChangeRequest.createDirect(peer: accounts[other].user)
-                let view = try await api.send(
-                    ConversationCalls.createConversation(change, nil), token: token
-                ).view
-                conversations.append(view.state.conversation)
-            }
-            return MagpieLink.User(token: token, conversations: conversations)
+        let conversations = try await members.indices.map(atOnce: 32) { index in
+            let (api, token) = (clients[index % clients.count], accounts[members[index][0]].token)
+            let others = members[index].dropFirst().map { accounts[$0].user }
+            if others.count > 1 { return try await api.createGroup(with: others, token: token) }
+            let change = ChangeRequest.createDirect(peer: others[0])
+            return try await api.send(
+                ConversationCalls.createConversation(change, nil), token: token
+            ).view.state.conversation
         }
+        var own = [[ConversationID]](repeating: [], count: count)
+        for (conversation, people) in zip(conversations, members) {
+            for person in people { own[person].append(conversation) }
+        }
+        let names = MagpieDayLink.Names(
+            users: accounts.map { "\($0.user)" }, conversations: conversations.map { "\($0)" })
+        return (zip(accounts, own).map { .init(token: $0.token, conversations: $1) }, names)
     }
 
     /// An operator creates a group and invites everybody else as a guest.
@@ -93,6 +105,18 @@ final class MagpieChatServer: ChatServer {
         return link
     }
 
+    func makeLink(
+        for client: DayClient, attempt: Int, on loop: any EventLoop,
+        report: @escaping (LinkEvent) -> Void
+    ) -> Link {
+        let node = client.person % nodes.servers.count
+        let link = MagpieDayLink(
+            client, token: users[client.person].token, names: names, pool: nodes.pools[node],
+            port: setting.port + node, report: report)
+        link.connect(port: setting.port + node, on: loop)
+        return link
+    }
+
     func archived(last: UInt64) throws -> [UInt8] {
         var seen: Set<ConversationID> = []
         let readers = users.map { user in
@@ -100,7 +124,7 @@ final class MagpieChatServer: ChatServer {
                 token: user.token,
                 conversations: user.conversations.filter { seen.insert($0).inserted })
         }
-        return try nodes.readBack(readers, last: last, from: 0)
+        return try nodes.readBack(readers, last: last, from: 0, text: setting.scene.text)
     }
 
     func stop() { nodes.stop() }

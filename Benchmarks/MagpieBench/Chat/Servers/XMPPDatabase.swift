@@ -70,9 +70,12 @@ struct XMPPDatabase {
     /// Starts a server of its own with the default settings, 1,000 ports above the XMPP server.
     static func postgreSQL(_ setting: ChatSetting) throws -> XMPPDatabase {
         let versions = try FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")
-        let programs = versions.compactMap { Int($0) }.sorted().map { "/usr/lib/postgresql/\($0)/bin" }
+        let programs = versions.compactMap { Int($0) }.sorted().map {
+            "/usr/lib/postgresql/\($0)/bin"
+        }
         guard let bin = programs.last(where: { Files.isProgram($0 + "/postgres") }) else {
-            throw EngineError("there is no server in /usr/lib/postgresql; apt-get install postgresql")
+            throw EngineError(
+                "there is no server in /usr/lib/postgresql; apt-get install postgresql")
         }
         let port = "\(setting.port + 1_000)"
         let process = try startPostgreSQL(in: bin, at: port, setting)

@@ -4,13 +4,15 @@ import Glibc
 import NIOCore
 
 /// A person's XMPP stream over plain TCP (RFC 6120). It signs in with SASL PLAIN, binds a resource,
-/// sends its presence, and in a group scene joins the room (XEP-0045). A message's number travels
-/// in its `id`, which both servers pass on and archive.
-final class XMPPLink: Link {
+/// sends its presence, and joins its rooms (XEP-0045). A message's number travels in its
+/// `id`, which both servers pass on and archive.
+class XMPPLink: Link {
     static let host = "localhost"
     static let rooms = "conference.localhost"
+    /// The room of the group scene.
+    static let everybody: String = "all@" + rooms
     static let password = "secret"
-    /// Precedes the 16 digits of a message's number. No text has a hyphen.
+    /// Precedes the 16 digits of a message's number. No text has it.
     static let idPrefix = "bench-"
 
     private enum Stage {
@@ -22,13 +24,29 @@ final class XMPPLink: Link {
 
     private let person: Int
     private let scene: Scene
+    /// Its addresses in the rooms that it joins.
+    private let seats: [String]
+    private var joinedCount: Int = 0
     private var stage = Stage.signingIn
 
-    init(person: Int, scene: Scene, report: @escaping (LinkEvent) -> Void) {
+    init(person: Int, scene: Scene, seats: [String] = [], report: @escaping (LinkEvent) -> Void) {
         self.person = person
         self.scene = scene
+        self.seats = seats
         super.init(report: report)
     }
+
+    static func user(_ person: Int) -> String { "user\(person)@\(host)" }
+
+    /// It is in all its rooms.
+    func didJoin() {}
+
+    func deliver(_ number: UInt64) { tell(.delivered(number)) }
+
+    func refuse(_ number: UInt64, reason: String) { tell(.refused(number, reason: reason)) }
+
+    /// A stanza has come that is none of the numbered messages.
+    func takeOther(_ stanza: ByteBuffer) {}
 
     override func begin() {
         say(
@@ -47,8 +65,8 @@ final class XMPPLink: Link {
         let other = Int(SplitMix64.mix(number) % UInt64(scene.people - 1))
         let address =
             scene.kind == .group
-            ? "type='groupchat' to='all@\(Self.rooms)'"
-            : "type='chat' to='user\(other < person ? other : other + 1)@\(Self.host)'"
+            ? "type='groupchat' to='\(Self.everybody)'"
+            : "type='chat' to='\(Self.user(other < person ? other : other + 1))'"
         write { output in
             output.writeString("<message \(address) id='\(Self.idPrefix)")
             output.writeBytes(number.hexDigits)
@@ -58,14 +76,15 @@ final class XMPPLink: Link {
         }
     }
 
-    private func say(_ text: String) { write { $0.writeString(text) } }
+    func say(_ text: String) { write { $0.writeString(text) } }
 
     override func receive() throws {
         while let stanza = input.readStanza() {
-            if stage == .open, stanza.index(after: "<message") == 8 {
+            if stanza.readableBytesView.starts(with: "<message".utf8) {
                 takeMessage(stanza)
             } else {
                 try negotiate(String(buffer: stanza))
+                takeOther(stanza)
             }
         }
     }
@@ -73,11 +92,11 @@ final class XMPPLink: Link {
     private func takeMessage(_ stanza: ByteBuffer) {
         guard let start = stanza.index(after: Self.idPrefix),
             let number = UInt64(hexDigits: stanza.readableBytesView.dropFirst(start).prefix(16))
-        else { return }
+        else { return takeOther(stanza) }
         if stanza.index(after: "type='error'") == nil {
-            tell(.delivered(number))
+            deliver(number)
         } else {
-            tell(.refused(number, reason: String(String(buffer: stanza).suffix(200))))
+            refuse(number, reason: String(String(buffer: stanza).suffix(200)))
         }
     }
 
@@ -98,15 +117,19 @@ final class XMPPLink: Link {
         case (.binding, "iq"):
             stage = .joining
             say("<presence/>")
-            guard scene.kind == .group else { return }
-            say(
-                """
-                <presence to='all@\(Self.rooms)/user\(person)'>\
-                <x xmlns='http://jabber.org/protocol/muc'/></presence>
-                """)
+            for seat in seats {
+                say(
+                    """
+                    <presence to='\(seat)'><x xmlns='http://jabber.org/protocol/muc'>\
+                    <history maxstanzas='0'/></x></presence>
+                    """)
+            }
         // The server reflects one's own presence, and a room marks it with status 110.
-        case (.joining, "presence") where scene.kind != .group || stanza.contains("code='110'"):
+        case (.joining, "presence") where seats.isEmpty || stanza.contains("code='110'"):
+            joinedCount += 1
+            guard joinedCount >= seats.count else { return }
             stage = .open
+            didJoin()
             tell(.opened)
         default: break
         }

@@ -46,7 +46,9 @@ extension XMPPServer {
         return try XMPPServer("/usr/bin/erl", arguments, archive: archive, setting)
     }
 
-    private static func ejabberdConfiguration(_ setting: ChatSetting, _ database: XMPPDatabase) -> String {
+    private static func ejabberdConfiguration(_ setting: ChatSetting, _ database: XMPPDatabase)
+        -> String
+    {
         """
         hosts: [\(XMPPLink.host)]
         loglevel: warning
@@ -61,12 +63,14 @@ extension XMPPServer {
             max_fsm_queue: 1000000
         max_fsm_queue: 1000000
         shaper_rules: {max_user_sessions: infinity}
+        cache_size: \(setting.scene.kind == .day ? "infinity" : "1000")
         auth_method: sql
         auth_password_format: plain
         default_db: sql
         \(database.ejabberdSettings)
         modules:
           mod_roster: {}
+          mod_ping: {}
           mod_mam: {default: always}
           mod_muc:
             host: \(XMPPLink.rooms)
@@ -82,7 +86,8 @@ extension XMPPServer {
 
     static func prosody(_ setting: ChatSetting) throws -> XMPPServer {
         let root = setting.directory
-        let archive = Archive(database: try .sqlite(setting), table: "prosodyarchive", column: "value")
+        let archive = Archive(
+            database: try .sqlite(setting), table: "prosodyarchive", column: "value")
         let accounts = try Files.makeDirectory("\(root)/\(XMPPLink.host)/accounts")
         let account = "\(root)/account.dat"
         try Files.write(#"return { password = "\#(XMPPLink.password)" }"#, to: account)
@@ -107,7 +112,7 @@ extension XMPPServer {
             interfaces = { "127.0.0.1" }
             c2s_ports = { \(setting.port) }
             network_settings = { nagle = false, tcp_backlog = 1024 }
-            modules_enabled = { "roster", "saslauth", "mam" }
+            modules_enabled = { "roster", "saslauth", "mam", "ping" }
             modules_disabled = { "s2s", "s2s_auth_certs", "offline" }
             c2s_require_encryption = false
             allow_unencrypted_plain_auth = true
@@ -116,6 +121,8 @@ extension XMPPServer {
             sql = { driver = "SQLite3", database = "\(XMPPDatabase.sqlitePath(setting))" }
             default_archive_policy = true
             archive_expires_after = "never"
+            max_archive_query_results = \(DayClient.pageSize)
+            storage_archive_item_limit_cache_size = 100000
             gc = \(collector)
 
             VirtualHost "\(XMPPLink.host)"
@@ -125,6 +132,7 @@ extension XMPPServer {
             muc_log_all_rooms = true
             muc_log_expires_after = "never"
             muc_occupant_id = false
+            muc_room_cache_size = 100000
             muc_room_locking = false
             muc_room_default_persistent = true
             muc_room_default_presence_broadcast = { moderator = true }

@@ -49,7 +49,18 @@ final class XMPPServer: ChatServer {
         _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
     ) -> Link {
         let scene = setting.scene
-        let link = XMPPLink(person: index % scene.people, scene: scene, report: report)
+        let person = index % scene.people
+        let seats = scene.kind == .group ? ["\(XMPPLink.everybody)/user\(person)"] : []
+        let link = XMPPLink(person: person, scene: scene, seats: seats, report: report)
+        link.connect(port: setting.port, on: loop)
+        return link
+    }
+
+    func makeLink(
+        for client: DayClient, attempt: Int, on loop: any EventLoop,
+        report: @escaping (LinkEvent) -> Void
+    ) -> Link {
+        let link = XMPPDayLink(client, scene: setting.scene, attempt: attempt, report: report)
         link.connect(port: setting.port, on: loop)
         return link
     }
@@ -58,11 +69,12 @@ final class XMPPServer: ChatServer {
         let numbers = try archive.database.messageNumbers(
             table: archive.table, column: archive.column)
         // The sender and the receiver each have an archive; a room has one for all.
-        return try Self.count(numbers, copies: setting.scene.kind == .direct ? 2 : 1, last: last)
+        return try Self.count(numbers, last: last) { setting.scene.isDirect($0) ? 2 : 1 }
     }
 
     /// 1 for each message with exactly `copies` rows, 0 with fewer, and 2 with more.
-    static func count(_ numbers: [String], copies: Int, last: UInt64) throws -> [UInt8] {
+    static func count(_ numbers: [String], last: UInt64, copies: (UInt64) -> Int) throws -> [UInt8]
+    {
         var rows = [Int](repeating: 0, count: Int(last) + 1)
         for digits in numbers {
             guard let number = UInt64(hexDigits: digits.utf8), number <= last else {
@@ -70,7 +82,7 @@ final class XMPPServer: ChatServer {
             }
             rows[Int(number)] += 1
         }
-        return rows.map { UInt8(1 + ($0 - copies).signum()) }
+        return zip(rows, 0...).map { UInt8(1 + ($0 - copies($1)).signum()) }
     }
 
     /// Not SIGTERM: the data is thrown away, and taking leave of a full room takes long.
