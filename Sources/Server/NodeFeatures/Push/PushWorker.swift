@@ -25,6 +25,12 @@ final class PushWorker: @unchecked Sendable {
         var movedMs: Milliseconds?
         /// A request was made since the last move, which a new leader would repeat.
         var hasPushed = false
+
+        /// When the cursor may move again.
+        var movableMs: Milliseconds {
+            let (pushed, quiet) = PushLimits.cursorMs
+            return movedMs.map { $0 + (hasPushed || !isStored ? pushed : quiet) } ?? 0
+        }
     }
 
     private struct Sweep {
@@ -46,6 +52,8 @@ final class PushWorker: @unchecked Sendable {
     private var queue = PushQueue()
     private var isSweeping = false
     private var isSendingDue = false
+    /// When a timer will wake the worker to move a cursor.
+    private var plannedMs: Milliseconds = .max
 
     init(
         shards: Shards, names: Names, backlog: PushBacklog, sender: any PushSender, lane: any Lane
@@ -101,13 +109,25 @@ final class PushWorker: @unchecked Sendable {
         // In this order, so that a message that comes now finds the worker asleep or is seen.
         isAwake.store(false, ordering: .sequentiallyConsistent)
         let led = led
-        if queue.count > 0 || led != leads.keys.sorted() || led.contains(where: hasWork) { wake() }
+        if queue.count > 0 || led != leads.keys.sorted() || led.contains(where: hasWork) {
+            return wake()
+        }
+        let lagging = leads.filter { backlog.limit($0) ?? $1.cursor != $1.cursor }
+        if let dueMs = lagging.values.map(\.movableMs).min() { wake(atMs: dueMs) }
     }
 
     private func hasWork(_ shard: GroupID) -> Bool {
-        guard let lead = leads[shard], lead.isStored, lead.sweep == nil, backlog.isEmpty(shard)
-        else { return true }
-        return backlog.limit(shard) ?? lead.cursor != lead.cursor
+        guard let lead = leads[shard] else { return true }
+        return !lead.isStored || lead.isMoving || lead.sweep != nil || !backlog.isEmpty(shard)
+    }
+
+    private func wake(atMs dueMs: Milliseconds) {
+        guard dueMs < plannedMs else { return }
+        plannedMs = dueMs
+        lane.submit(after: .milliseconds(dueMs - min(dueMs, shards.monotonicMs))) { [self] in
+            if plannedMs == dueMs { plannedMs = .max }
+            wake()
+        }
     }
 
     // MARK: From messages to devices
@@ -243,12 +263,7 @@ final class PushWorker: @unchecked Sendable {
 
     private func moveCursors() {
         let nowMs = shards.monotonicMs
-        let movable = leads.filter { _, lead in
-            let (pushed, quiet) = PushLimits.cursorMs
-            let restMs = lead.hasPushed || !lead.isStored ? pushed : quiet
-            return lead.sweep == nil && !lead.isMoving
-                && lead.movedMs.map { nowMs >= $0 + restMs } ?? true
-        }
+        let movable = leads.filter { $1.sweep == nil && !$1.isMoving && nowMs >= $1.movableMs }
         if movable.isEmpty { return }
         let owed = queue.limits
         for (shard, lead) in movable.sorted(by: { $0.key < $1.key }) {
