@@ -33,9 +33,8 @@ final class Reclaimer: @unchecked Sendable {
     /// Makes a pass after a pause, and so on.
     func rest() {
         let pauseMs = max(site.options.reclaimPauseMs, passMs * Self.pauseFactor)
-        site.upkeep.submit(after: .milliseconds(min(pauseMs, Self.pauseMsMax))) { [weak self] in
-            self?.begin()
-        }
+        let pause = Duration.milliseconds(min(pauseMs, Self.pauseMsMax))
+        site.store.ticker.submit(after: pause, on: site.upkeep) { [weak self] in self?.begin() }
     }
 
     private func begin() {
@@ -74,13 +73,16 @@ final class Reclaimer: @unchecked Sendable {
 
     private func behindBarrier(_ job: @escaping @Sendable (ChatQueries<ClusterRows>) throws -> Void)
     {
-        site.confirm { [self] isFresh in
+        let next: @Sendable (Bool) -> Void = { [self] isFresh in
             guard isFresh else { return rest() }
             site.query("looking for files that nothing shows", job) { [self] in
                 if site.store.tree.hasCorruption { retryAtMs = site.nowMs + Self.pauseMsMax }
                 rest()
             }
         }
+        // A single node is always up to date once it has replayed its log.
+        guard site.store.cluster.isAlone, passCount > 0 else { return site.confirm(next) }
+        site.upkeep.submit { next(true) }
     }
 
     /// What is refused or lost is found again by the next pass.

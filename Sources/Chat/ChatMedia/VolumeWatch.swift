@@ -1,5 +1,6 @@
 import BlobStore
 import Platform
+import ShardStore
 import Synchronization
 
 /// Reports damaged volumes, writes deleted ones again, and retries what the disk failed to read.
@@ -26,7 +27,7 @@ final class VolumeWatch: Sendable {
     }
 
     private func reread(after pause: Duration) {
-        site.upkeep.submit(after: pause) { [weak self] in
+        site.store.ticker.submit(after: pause, on: site.upkeep) { [weak self] in
             guard let self else { return }
             reread()
             let longer = min(pause * 2, Self.pauses.upperBound)

@@ -28,7 +28,7 @@ package final class RetentionJob: Sendable {
 
     private func schedule(afterMs: Milliseconds, receipts: RetentionPass.Receipts) {
         let pauseMs = max(pauseMsMin, min(afterMs, Self.pauseMsMax))
-        shards.later(after: .milliseconds(pauseMs)) { [self] in
+        shards.onTick(after: .milliseconds(pauseMs)) { [self] in
             let pass = RetentionPass(
                 through: ownShards, of: shards, graceMs: graceMs, receipts: receipts
             ) { [self] spentMs, receipts in

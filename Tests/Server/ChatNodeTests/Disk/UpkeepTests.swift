@@ -148,7 +148,7 @@ struct UpkeepTests {
             moments.insert(nextNs)
             #expect(try node.reports.load().busyRatio < 0.01)
         }
-        #expect((6...36).contains(moments.count))
+        #expect((5...8).contains(moments.count), "\(moments.sorted())")
     }
 
     @Test("A message or an upload has an idle node watch its disk again", arguments: [true, false])
