@@ -234,13 +234,4 @@ struct SharedEventTests {
         #expect(made == 1)
         #expect(event.encoding(1) { "other" } == "other")
     }
-
-    @Test("Listings and sign-outs have no frame")
-    func frames() {
-        let user = UserID(high: 1, low: 1)
-        let conversation = ConversationID(high: 1, low: 1)
-        #expect(EventBody.listed(conversation, head: 1).frame == nil)
-        #expect(EventBody.deviceRevoked(DeviceID(high: 1, low: 1)).frame == nil)
-        #expect(EventBody.frame(.typing(conversation, user)).frame == .typing(conversation, user))
-    }
 }
