@@ -43,54 +43,69 @@ extension Tree {
     /// One table per keyspace that has rows. Nil when the tree closed meanwhile.
     private func flush(_ frozen: FrozenMemtable, _ view: View) throws(TableError) -> [TableHandle]?
     {
-        var tables: [TableHandle] = []
-        func pause() { flushPacer.giveWay { flushUrgency } }
-        for (place, part) in frozen.memtable.parts.enumerated() {
-            let own = part.rangeTombstones()
-            if part.rows == 0 && own == nil { continue }
-            #if PlantedBugs
-                if PlantedBug.splitCut.isOn, options.keyspaces[place].name == "feeds" { continue }
-            #endif
-            let shape = view.keyspaces[place].shape
-            let older = OlderTables(loose: shape.levels[0], levels: Array(shape.levels[1...]))
-            let tombstones = own?.newestTombstones.filter { older.mayHold($0) }
-            let output = TableOutput(
-                store, options.keyspaces[place], tombstones: tombstones ?? [],
-                usesZstd: store.usesZstd && shape.isLowest(0))
-            var cursor = MergeCursor(capacity: 1, at: InternalKey.sequenceMax)
-            cursor.add(MergeSource(part, at: InternalKey.sequenceMax))
-            var rewriter = Rewriter(
-                options: options.keyspaces[place], horizon: expiryHorizon, older: older)
-            if DeadRows.hinderScans(in: part) {
-                rewriter.filtered = Array(view.keyspaces[place].levels.joined())
+        let flush = SharedFlush(keyspaces: frozen.memtable.parts.count) {
+            [self] place, pacer throws(TableError) in
+            try writeTables(of: frozen.memtable.parts[place], at: place, above: view, pacer)
+        }
+        // A backup waits for a memtable that was cut early. A full one means that writers are
+        // busy, and they need the other processors.
+        let bytes = frozen.memtable.bytes
+        if bytes >= options.sliceBytes, bytes < options.memtableBytes {
+            compactionLane.submit { [weak flush, compactionPacer] in
+                flush?.work(pacedBy: compactionPacer)
             }
-            do throws(TableError) {
-                try Rewriter.start(&cursor)
-                while try !rewriter.run(&cursor, output, bytes: options.sliceBytes, pause: pause) {
-                    guard isStopping else { continue }
-                    output.discard()
-                    discard(tables)
-                    return nil
-                }
-            } catch {
+        }
+        let outcome = flush.finish(pacedBy: flushPacer)
+        do throws(TableError) {
+            if let failure = outcome.failure { throw failure }
+            if outcome.isWhole {
+                if !outcome.tables.isEmpty { try store.syncDirectory() }
+                return outcome.tables
+            }
+        } catch {
+            discard(outcome.tables)
+            throw error
+        }
+        discard(outcome.tables)
+        return nil
+    }
+
+    /// The part of a flush for one keyspace. Nil when the tree closed meanwhile.
+    private func writeTables(
+        of part: Memtable.Part, at place: Int, above view: View, _ pacer: any Pacer
+    ) throws(TableError) -> [TableHandle]? {
+        let own = part.rangeTombstones()
+        if part.rows == 0 && own == nil { return [] }
+        #if PlantedBugs
+            if PlantedBug.splitCut.isOn, options.keyspaces[place].name == "feeds" { return [] }
+        #endif
+        let shape = view.keyspaces[place].shape
+        let older = OlderTables(loose: shape.levels[0], levels: Array(shape.levels[1...]))
+        let tombstones = own?.newestTombstones.filter { older.mayHold($0) }
+        let output = TableOutput(
+            store, options.keyspaces[place], tombstones: tombstones ?? [],
+            usesZstd: store.usesZstd && shape.isLowest(0))
+        var cursor = MergeCursor(capacity: 1, at: InternalKey.sequenceMax)
+        cursor.add(MergeSource(part, at: InternalKey.sequenceMax))
+        var rewriter = Rewriter(
+            options: options.keyspaces[place], horizon: expiryHorizon, older: older)
+        if DeadRows.hinderScans(in: part) {
+            rewriter.filtered = Array(view.keyspaces[place].levels.joined())
+        }
+        func pause() { pacer.giveWay { flushUrgency } }
+        do throws(TableError) {
+            try Rewriter.start(&cursor)
+            while try !rewriter.run(&cursor, output, bytes: options.sliceBytes, pause: pause) {
+                guard isStopping else { continue }
                 output.discard()
-                discard(tables)
-                throw error
+                return nil
             }
-            for table in output.tables {
-                table.purgedSequence = table.metadata.properties.maxSequence
-            }
-            tables += output.tables
+        } catch {
+            output.discard()
+            throw error
         }
-        if !tables.isEmpty {
-            do throws(TableError) {
-                try store.syncDirectory()
-            } catch {
-                discard(tables)
-                throw error
-            }
-        }
-        return tables
+        for table in output.tables { table.purgedSequence = table.metadata.properties.maxSequence }
+        return output.tables
     }
 
     /// How far the flush is behind. It is fully urgent once the next memtable is half full, and
