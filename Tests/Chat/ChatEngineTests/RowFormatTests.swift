@@ -191,6 +191,8 @@ import Testing
                 MarkRow(delivered: 5, read: 3, readM: 2, threads: .init(read: 1, settled: 2))
             ),
             ("own settings with marks", own),
+            ("index start", IndexStartRow(noticesAfter: 300, talliesAfter: 256)),
+            ("tally", Tally(all: 300, hidden: 7)),
         ]
     }
 

@@ -106,6 +106,22 @@ def test_an_owner_opens_the_past_for_pages_searches_and_files(sites: list[Site])
         assert member.site.call("GET", member.link(room, old)).body == b"plan"
 
 
+def test_a_page_and_a_preview_show_the_message_under_its_changes(sites: list[Site]) -> None:
+    ada, ben = Member(sites[0]), Member(sites[1])
+    room = ada.group(ben)
+    path, seq = f"/v1/conversations/{room}", write(ada, room)
+    for number in range(70):
+        ada.change("PATCH", f"{path}/entries/{seq}", {"text": f"Draft {number}"})
+    ben.change("PUT", f"{path}/entries/{seq}/reactions/%F0%9F%91%8D")
+    assert seq not in seqs(ben.get(f"{path}/entries"))
+    page = ben.get(f"{path}/entries?changes=false&limit=1")
+    assert (seqs(page), page["firstSeq"], page["lastSeq"]) == ([seq], str(seq), str(seq + 71))
+    message = page["entries"][0]["message"]
+    assert message["text"] == "Draft 69" and message["reactions"][0]["mine"]
+    assert ben.get(path)["lastMessage"]["seq"] == str(seq)
+    assert ben.status("GET", f"{path}/entries?changes=no") == 400
+
+
 def test_the_list_has_the_newest_message_beside_a_reaction(sites: list[Site]) -> None:
     ada, ben = Member(sites[0]), Member(sites[1])
     room = ada.group(ben)

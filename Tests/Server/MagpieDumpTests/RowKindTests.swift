@@ -127,6 +127,16 @@ import Testing
         }
     }
 
+    private func shortcutSample(_ kind: ChatRowKind) -> Row {
+        let start = IndexStartRow(noticesAfter: 300, talliesAfter: 256)
+        let tally = KeySchema.tallies(group, size: 256, after: 512) + user.bytes
+        return switch kind {
+        case .indexStart: (KeySchema.indexStart(group), start.encoded())
+        case .notice: (KeySchema.notice(group, 301), [])
+        default: (tally, Tally(all: 9, hidden: 7).encoded())
+        }
+    }
+
     private func sample(_ kind: ChatRowKind) -> Row {
         switch kind {
         case .entry: (KeySchema.entry(group, 7), EntryCodec.encode(entry))
@@ -164,6 +174,7 @@ import Testing
         case .deletion: (KeySchema.deletion(group), DeletionRow(seq: 7, m: 5).encoded())
         case .thread, .reply, .activeThread, .shownReply, .newestRun, .run, .threadMark, .followed:
             threadSample(kind)
+        case .indexStart, .notice, .tally: shortcutSample(kind)
         case .profile:
             (KeySchema.profile(user), ProfileRow(name: text, displayName: text).encoded())
         case .credential: (KeySchema.credential(user), secret)

@@ -26,7 +26,7 @@ extension Applier {
         _ head: inout HeadRow
     ) throws -> Entry {
         let conversation = stored.entry.conversation
-        try eraseTraces(of: stored.entry, message, keepingText: false)
+        try eraseTraces(of: stored.entry, message, keepingText: false, isTallied: true)
         let entry = append(
             .erase(target: stored.entry.seq), from: user, cid: cid, to: conversation, &head,
             hears: try audience(conversation))
@@ -38,13 +38,17 @@ extension Applier {
     /// Erases a message or its files, and appends no entry; false when it has nothing to erase.
     /// One that has nothing but files is erased with them.
     ///
-    /// - Parameter revision: the entry that will tell of it, if any.
-    func scrub(_ stored: StoredEntry, onlyFiles: Bool, revision: EntrySequence?) throws -> Bool {
+    /// - Parameters:
+    ///   - revision: the entry that will tell of it, if any.
+    ///   - isTallied: false if all before it goes too, so that no count will begin below it.
+    func scrub(
+        _ stored: StoredEntry, onlyFiles: Bool, revision: EntrySequence?, isTallied: Bool = true
+    ) throws -> Bool {
         guard case .message(var message) = stored.entry.body, !message.isErased,
             !onlyFiles || message.content.hasMedia
         else { return false }
         let keepsText = onlyFiles && message.content.hasWords
-        try eraseTraces(of: stored.entry, message, keepingText: keepsText)
+        try eraseTraces(of: stored.entry, message, keepingText: keepsText, isTallied: isTallied)
         // The revision of a message that stays is the start of its chain of edits.
         message.content.media = []
         replace(stored, by: keepsText ? message : message.erased(by: revision ?? message.revision))
@@ -60,7 +64,9 @@ extension Applier {
     }
 
     /// All that the rows beside its own know of a message.
-    private func eraseTraces(of entry: Entry, _ message: Message, keepingText: Bool) throws {
+    private func eraseTraces(
+        of entry: Entry, _ message: Message, keepingText: Bool, isTallied: Bool
+    ) throws {
         let (conversation, target) = (entry.conversation, entry.seq)
         try forget(entry, newest: message.revision, isErased: true)
         for blob in message.content.blobs {
@@ -71,15 +77,17 @@ extension Applier {
         if let thread = message.content.thread {
             try ThreadIndex(rows, conversation).remove(target, thread)
         }
+        let history = KeySchema.history(conversation, target)
+        let isHistory = try rows.get(.conversations, history) != nil
+        if isTallied, !isHistory { try tally(uncounted: entry) }
         if !old.keepsWithdrawnText {
             // Nobody has it to read any more.
             rows.put(.conversations, KeySchema.erased(conversation, target), entry.from)
         }
         try eraseReactions(conversation, to: target)
-        for key in [KeySchema.pin(conversation, target), KeySchema.history(conversation, target)]
-        where try rows.get(.conversations, key) != nil {
-            rows.delete(.conversations, key)
-        }
+        let pin = KeySchema.pin(conversation, target)
+        if try rows.get(.conversations, pin) != nil { rows.delete(.conversations, pin) }
+        if isHistory { rows.delete(.conversations, history) }
     }
 
     private func eraseReactions(_ conversation: ConversationID, to target: EntrySequence) throws {

@@ -176,6 +176,7 @@ extension Applier {
             .edit(target: target, content: edited), from: stored.entry.from, cid: cid,
             to: conversation, &head, hears: try audience(conversation),
             previous: message.revision, storing: isForgetting ? nothing : nil)
+        try startIndexes(of: conversation, at: entry.seq)
         message.content = edited
         message.editedAtMs = atMs
         message.revision = entry.seq
@@ -243,6 +244,7 @@ extension Applier {
         let entry = append(
             .annotation(target: target, annotation), from: author.user, cid: author.cid,
             to: conversation, &head, hears: try audience(conversation))
+        try startIndexes(of: conversation, at: entry.seq)
         noteChange(conversation, &head)
         return entry
     }

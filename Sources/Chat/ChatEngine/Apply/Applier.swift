@@ -133,6 +133,9 @@ final class Applier {
         rows.put(.entries, KeySchema.entry(conversation, entry.seq)) {
             EntryCodec.write(kept, previous: previous, to: &$0)
         }
+        if entry.isNotice, isIndexed(entry.seq) {
+            rows.put(.conversations, KeySchema.notice(conversation, entry.seq), [])
+        }
         events.append(.entry(entry, audience: audience))
         return entry
     }

@@ -97,7 +97,8 @@ struct DeletionRules: Rules {
         var entry = stored.entry
         switch entry.body {
         case .message:
-            _ = try applier.scrub(stored, onlyFiles: false, revision: deletion.seq)
+            _ = try applier.scrub(
+                stored, onlyFiles: false, revision: deletion.seq, isTallied: false)
         case .settings(_?, _), .groupProfile:
             entry.body = .settings(title: "")
             let (conversation, seq) = (entry.conversation, entry.seq)

@@ -83,6 +83,7 @@ struct ImportRules: Rules {
                 to: conversation, &head, hears: audience)
             try surround(entry, message, head)
             if notesHistory {
+                try applier.tally(uncounted: entry)
                 rows.put(.conversations, KeySchema.history(conversation, entry.seq), entry.from)
             }
             lastAtMs = max(lastAtMs, stampMs)

@@ -50,29 +50,12 @@ extension ListRow {
         if case .message = entry.body {
             if entry.atMs == head.lastAtMs { return (entry.seq, entry.atMs) }
         } else {
-            entry = try view.existingEntry(conversation, seqOfLastMessage(view, conversation, head))
-                .entry
+            let gap = try MessageGaps(view, conversation)
+                .gap(in: (head.m + 1)..<(head.seq + 1), fromEnd: true)
+            entry = try view.existingEntry(conversation, gap.lowerBound - 1).entry
         }
         let imports: ImportsRow? = try view.row(.conversations, KeySchema.imports(conversation))
         guard let imports, imports.lastSeq == entry.seq else { return (entry.seq, entry.atMs) }
         return (entry.seq, max(entry.atMs, imports.latestAtMs))
-    }
-
-    /// Each entry counts the messages so far, so the last message is the first entry with the
-    /// head's count. It is usually near the head: the search doubles its steps back, then bisects.
-    private static func seqOfLastMessage(
-        _ view: some RowView,
-        _ conversation: ConversationID, _ head: HeadRow
-    ) throws -> EntrySequence {
-        var (low, high, step) = (head.m, head.seq, EntrySequence(1))
-        while low < high {
-            step = min(step, (high - low + 1) / 2)
-            if try view.messageNumber(conversation, at: high - step) == head.m {
-                (high, step) = (high - step, step * 2)
-            } else {
-                low = high - step + 1
-            }
-        }
-        return high
     }
 }

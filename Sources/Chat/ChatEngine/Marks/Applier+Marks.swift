@@ -3,6 +3,9 @@ import LSMTree
 
 /// A member's marks: on the conversation, in its threads and on single mentions.
 extension Applier {
+    /// The longest walk by which a mark looks for unread replies, while the shard's sends wait.
+    private static var settlingLooksMax: Int { 256 }
+
     func mark(
         _ conversation: ConversationID, _ user: UserID, _ change: MarkChange
     ) throws {
@@ -56,15 +59,15 @@ extension Applier {
                 try runs.hasAny(after: threadsRead, upTo: after.read)
             {
                 after.threads = .init(read: threadsRead, settled: max(before.settled, threadsRead))
-                // A reply that was unread before still is, so there is no need to look for it.
-                if before.settled == before.read {
-                    if level.settlesWithoutSearch,
-                        try !runs.hasAny(after: before.read, upTo: after.read)
-                    {
-                        after.threads?.settled = after.read
-                    } else {
-                        try settle(&after, of: user, in: conversation, head)
-                    }
+                let wasSettled = before.settled == before.read
+                if level.boundsMarks, wasSettled,
+                    try !runs.hasAny(after: before.read, upTo: after.read)
+                {
+                    after.threads?.settled = after.read
+                } else if level.boundsMarks || wasSettled {
+                    // A walk without a bound has ended at a reply that still is unread, but a
+                    // bounded one may have further to go.
+                    try settle(&after, of: user, in: conversation, head)
                 }
             }
         }
@@ -115,29 +118,31 @@ extension Applier {
         events.append(.own(user: user, conversation, own))
     }
 
-    /// Moves ``MarkRow/settled`` up to the first reply that counts.
+    /// Moves ``MarkRow/settled`` towards the first reply that counts.
     private func settle(
         _ marks: inout MarkRow, of user: UserID, in conversation: ConversationID, _ head: HeadRow
     ) throws {
         guard marks.settled < marks.read else { return }
-        let first = try Unread(of: user, in: conversation, head, marks, rows).firstReply() ?? .max
-        let settled = max(marks.settled, min(marks.read, first - 1))
-        marks.threads?.settled = settled
+        let looksMax = level.boundsMarks ? Self.settlingLooksMax : .max
+        let unread = Unread(of: user, in: conversation, head, marks, rows, looksMax: looksMax)
+        marks.threads?.settled = max(unread.marks.settled, try unread.settled())
     }
 
     /// A member's own messages above a new read mark. Counts on the side where there is less to
-    /// count: who was away for long may have a great deal on the other.
+    /// count: who was away for long may have a great deal on the other. If both sides are long, it
+    /// finds only the newest, and the others count as unread until the mark passes them.
     private func ownMessages(
         of user: UserID, in conversation: ConversationID, _ head: HeadRow, _ before: MarkRow,
         upTo read: EntrySequence
-    ) throws -> OwnMessages {
-        if before.own == 0 || read == head.seq { return OwnMessages() }
-        let isAbove = head.seq - read < read - before.read
-        let seqs = isAbove ? (read + 1)...head.seq : (before.read + 1)...read
-        let found = try OwnMessages.count(rows, of: user, in: conversation, seqs)
-        let (all, hidden) = (min(before.own, found.all), min(before.ownReplies, found.hidden))
-        return isAbove
-            ? OwnMessages(all: all, hidden: hidden)
-            : OwnMessages(all: before.own - all, hidden: before.ownReplies - hidden)
+    ) throws -> Tally {
+        if before.own == 0 || read == head.seq { return Tally() }
+        var isAbove = head.seq - read < read - before.read
+        var seqs = isAbove ? (read + 1)...head.seq : (before.read + 1)...read
+        if level.boundsMarks, seqs.count > Tally.ownEntriesMax {
+            (isAbove, seqs) = (true, (head.seq - Tally.ownEntriesMax + 1)...head.seq)
+        }
+        let own = Tally(all: before.own, hidden: before.ownReplies)
+        let rest = own - (try Tally.own(rows, of: user, in: conversation, seqs))
+        return isAbove ? own - rest : rest
     }
 }

@@ -1,6 +1,5 @@
 import Bytes
 import ChatModel
-import LSMTree
 
 /// A member's cumulative marks; `readM` is the message count at `read`.
 struct MarkRow: StoredRow {
@@ -79,34 +78,5 @@ extension MarkRow {
         guard let threads else { return }
         writer.write(varint: threads.read)
         writer.write(varint: threads.settled)
-    }
-}
-
-/// A number of a member's own messages.
-struct OwnMessages {
-    var all: UInt64 = 0
-    /// The hidden replies among them.
-    var hidden: UInt64 = 0
-
-    /// The messages of a user in a part of a conversation.
-    static func count(
-        _ view: some RowView,
-        of user: UserID, in conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>
-    ) throws -> OwnMessages {
-        var count = OwnMessages()
-        try view.scan(
-            .entries, from: KeySchema.entry(conversation, seqs.lowerBound),
-            to: KeySchema.entry(conversation, seqs.upperBound &+ 1), isReversed: false
-        ) { key, value in
-            try view.decode(.entries, [UInt8](key)) {
-                guard try EntryCodec.isMessage(value, from: user) else { return true }
-                count.all += 1
-                if try StoredEntry(key: key, value: value).entry.body.isHiddenReply {
-                    count.hidden += 1
-                }
-                return true
-            }
-        }
-        return count
     }
 }

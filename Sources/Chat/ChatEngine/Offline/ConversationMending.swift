@@ -275,10 +275,11 @@ struct ConversationMending {
         return choice
     }
 
-    /// Makes the rows of threads anew from the entries. The members' marks in them stay.
+    /// Makes the rows of threads anew from the entries. The members' marks in them stay. Notices
+    /// and tallies begin anew with the next entries.
     private func rebuildThreads() throws {
         let view = rows.queries.view
-        for prefix in KeySchema.threadIndexes(id) {
+        for prefix in KeySchema.threadIndexes(id) + KeySchema.shortcuts(id) {
             try view.scan(.conversations, prefix: prefix) { rest, _ in
                 let key = prefix + [UInt8](rest)
                 try change { $0.rows.delete(.conversations, key) }

@@ -69,7 +69,7 @@ extension BotQueries {
         guard let root = request.thread else {
             return try chat.page(
                 of: conversation, asker: bot, anchor: anchor, limit: count,
-                hasReplies: false)
+                filter: EntryFilter(hasReplies: false, hasChanges: false))
         }
         var page = try chat.threads.thread(
             root, in: conversation, asker: bot, anchor: anchor, limit: count)

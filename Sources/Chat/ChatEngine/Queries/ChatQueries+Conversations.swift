@@ -108,23 +108,23 @@ extension ChatQueries {
     }
 
     /// The newest message that the conversation itself shows and that is not erased, if it is among
-    /// the last 64 entries apart from hidden replies.
+    /// the last 64 that it shows.
     private func lastMessage(in sight: Sight) throws -> Entry? {
-        let skipper = try ReplySkipper(sight, view, keepsStandIns: false)
-        let spans = try skipper.find(1..<sight.last + 1, isReversed: true, count: 64).spans
-        try prefetch(in: sight.conversation, spans) {
-            try StoredEntry.scan(view, sight.conversation, ClosedRange($0)) { _ in true }
+        let conversation = sight.conversation
+        try prefetch(in: conversation, [(sight.last - min(sight.last, 64))...sight.last]) {
+            try StoredEntry.scan(view, conversation, $0) { _ in true }
         }
-        var expiredSeq: EntrySequence = 0
-        for seq in spans.flatMap({ $0.reversed() }) {
-            guard seq > expiredSeq, let entry = try view.entry(sight.conversation, seq)?.entry,
-                entry.m > 0
-            else { break }
-            switch sight.shown(entry).body {
-            case .message(let message) where !message.isErased: return entry
-            case .expiry(let expiry) where !expiry.isOfFiles:
-                expiredSeq = max(expiredSeq, expiry.upTo)
-            default: break
+        let gaps = MessageGaps(view, conversation, passing: try ReplyRuns(view, conversation))
+        let expiredSeq = min(try RetentionRow.read(view, conversation).textSeq, sight.last)
+        var left = 64
+        for var part in sight.stretches.parts(of: (expiredSeq + 1)..<(sight.last + 1)).reversed() {
+            while left > 0 {
+                part = part.dropping(try gaps.gap(in: part, fromEnd: true), fromEnd: true)
+                guard let seq = part.last else { break }
+                part = part.lowerBound..<seq
+                let entry = try view.existingEntry(conversation, seq).entry
+                if sight.shown(entry).body.isShownMessage { return entry }
+                left -= 1
             }
         }
         return nil

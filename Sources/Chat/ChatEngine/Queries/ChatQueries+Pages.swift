@@ -6,16 +6,13 @@ import LSMTree
 extension ChatQueries {
     /// Entries around an anchor, as they are now, ascending; nil for strangers. What the asker may
     /// not read is not there; below their floor that leaves holes.
-    ///
-    /// - Parameter hasReplies: false leaves out the replies that only their threads show.
     package func page(
         of conversation: ConversationID, asker: UserID, anchor: PageAnchor = .newest,
-        limit: Int? = nil, hasReplies: Bool = true
+        limit: Int? = nil, filter: EntryFilter = .all
     ) throws -> PageView? {
         guard let reader = try Reader(asker, in: conversation, view) else { return nil }
-        return hasReplies
-            ? try page(for: reader, anchor, limit)
-            : try threads.pageWithoutReplies(for: reader, anchor, count: clamp(limit))
+        return filter == .all
+            ? try page(for: reader, anchor, limit) : try page(for: reader, anchor, limit, filter)
     }
 
     /// A page of what a newcomer to an open group would read. Throws if the asker may not join.
@@ -52,6 +49,27 @@ extension ChatQueries {
             entries: try entries(in: sight.stretches.entries(at: places), for: reader),
             hasMore: anchor.hasMore(before: hasBefore, after: hasAfter), hasMoreBefore: hasBefore,
             hasMoreAfter: hasAfter, floor: sight.floor)
+    }
+
+    /// A page that leaves entries out. Without the replies, it has the summaries of its threads.
+    private func page(
+        for reader: Reader<View>, _ anchor: PageAnchor, _ limit: Int?, _ filter: EntryFilter
+    ) throws -> PageView {
+        let sight = reader.sight
+        let replies = try ReplySkipper(sight, view, skipsReplies: !filter.hasReplies)
+        let changes = filter.hasChanges ? nil : try ChangeSkipper(sight, self, after: replies)
+        let part = try SparsePage(anchor, upTo: sight.last, count: clamp(limit)) {
+            try changes?.find($0, isReversed: $1, count: $2)
+                ?? replies.find($0, isReversed: $1, count: $2)
+        } hasAny: { seqs, _ in
+            !sight.stretches.parts(of: seqs).isEmpty
+        }
+        // Only now is it known what stands in for a dropped entry, or for one out of sight.
+        let entries = try entries(in: part.spans, for: reader)
+        var page = part.page(of: entries.filter { filter.hasChanges || !$0.isChange }, sight)
+        page.covered = part.covered.isEmpty ? nil : ClosedRange(part.covered)
+        if !filter.hasReplies { page.threads = try threads.threads(among: page.entries, reader) }
+        return page
     }
 
     /// The entries of some readable spans, as a reader is to see them now.

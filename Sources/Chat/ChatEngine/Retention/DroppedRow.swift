@@ -114,6 +114,9 @@ extension RetentionRules {
             lastMs = entry.atMs
             guard row.take(entry) else { continue }
             rows.delete(.entries, KeySchema.entry(conversation, seq))
+            if entry.isNotice, applier.isIndexed(seq) {
+                rows.delete(.conversations, KeySchema.notice(conversation, seq))
+            }
             guard entry.body.isMessage else { continue }
             rows.delete(.conversations, KeySchema.erased(conversation, seq))
             sent[entry.from, default: []].append((seq, entry.body.isHiddenReply))
@@ -121,6 +124,7 @@ extension RetentionRules {
         if sent.isEmpty { row.latestMs = lastMs }
         rows.put(.conversations, KeySchema.dropped(conversation, from: seqs.lowerBound), row)
         try ThreadIndex(rows, conversation).dropRuns(seqs)
+        try applier.dropTallies(of: conversation, endingAt: seqs.upperBound)
         // A mark that moves subtracts the own messages that it passes, and would not find these.
         for (user, own) in sent.sorted(by: { $0.key < $1.key }) {
             guard let member = try rows.anyMember(conversation, user) else { continue }

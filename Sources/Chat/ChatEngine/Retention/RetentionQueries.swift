@@ -111,10 +111,10 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
             guard member.left == nil, member.program == nil else { return true }
             let marks = try view.marks(conversation, user, member)
             least = min(least, marks.read)
-            if marks.settled < least,
-                let reply = try Unread(of: user, in: conversation, head, marks, view).firstReply()
-            {
-                least = min(least, reply - 1)
+            if marks.settled < least {
+                // No request waits for this, and a bounded walk could hold expiry up for ever.
+                let unread = Unread(of: user, in: conversation, head, marks, view, looksMax: .max)
+                least = min(least, try unread.settled())
             }
             return least > done
         }

@@ -101,7 +101,10 @@ struct RetentionRules: Rules {
         var (row, hasErased) = (before, false)
         for seq in seqs {
             let stored = try rows.existingEntry(conversation, seq)
-            if try applier.scrub(stored, onlyFiles: expiry.isOfFiles, revision: head.seq + 1) {
+            if try applier.scrub(
+                stored, onlyFiles: expiry.isOfFiles, revision: head.seq + 1,
+                isTallied: expiry.isOfFiles)
+            {
                 hasErased = true
             }
             if !expiry.isOfFiles { (row.textSeq, row.textM) = (seq, stored.entry.m) }
@@ -116,6 +119,7 @@ struct RetentionRules: Rules {
             .expiry(Expiry(upTo: seqs.upperBound, isOfFiles: expiry.isOfFiles)), from: .server,
             to: conversation, &head, hears: try applier.audience(conversation))
         head.lastAtMs = lastAtMs
+        try applier.startIndexes(of: conversation, at: head.seq)
         applier.noteChange(conversation, &head)
     }
 }

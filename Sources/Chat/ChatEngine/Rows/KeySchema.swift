@@ -236,6 +236,24 @@ package enum KeySchema {
         }
     }
 
+    static func indexStart(_ conversation: ConversationID) -> [UInt8] {
+        key(conversation, .indexStart)
+    }
+    /// That an entry is neither a message nor a change of one.
+    static func notice(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
+        key(key(conversation, .notice), then: seq)
+    }
+    /// The prefix of the tallies of a block of entries. A sender's id follows it.
+    static func tallies(_ conversation: ConversationID, size: UInt64, after seq: EntrySequence)
+        -> [UInt8]
+    {
+        key(key(key(conversation, .tally), then: size), then: seq)
+    }
+    /// The rows that only spare readers a walk.
+    static func shortcuts(_ conversation: ConversationID) -> [[UInt8]] {
+        [.indexStart, .notice, .tally].map { key(conversation, $0) }
+    }
+
     static func profile(_ user: UserID) -> [UInt8] { key(user, .profile) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, .credential) }
     static func device(_ user: UserID, _ device: DeviceID) -> [UInt8] { key(user, .device, device) }

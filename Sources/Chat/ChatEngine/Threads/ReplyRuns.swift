@@ -67,7 +67,7 @@ struct ReplyRuns<View: RowView> {
         return Array((isReversed ? [last] + runs : runs + [last]).prefix(limit))
     }
 
-    private func count(upTo seq: EntrySequence) throws -> UInt64 {
+    func count(upTo seq: EntrySequence) throws -> UInt64 {
         let run = try run(from: seq)
         return run.countBefore + UInt64(run.seqs.clamped(to: 0..<seq + 1).count)
     }

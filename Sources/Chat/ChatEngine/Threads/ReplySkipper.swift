@@ -13,14 +13,18 @@ struct ReplySkipper<View: RowView> {
     private let conversation: ConversationID
     private let readable: Stretches
     private let runs: ReplyRuns<View>?
-    /// Nil if no reply is to stand for its thread.
-    private let expiredSeq: EntrySequence?
+    private let expiredSeq: EntrySequence
 
-    init(_ sight: Sight, _ view: View, keepsStandIns: Bool) throws {
+    /// - Parameter skipsReplies: false makes it walk through all readable entries.
+    init(_ sight: Sight, _ view: View, skipsReplies: Bool) throws {
         (self.view, conversation, readable) = (view, sight.conversation, sight.stretches)
-        runs = try ReplyRuns(view, conversation)
-        expiredSeq =
-            keepsStandIns && runs != nil ? try RetentionRow.read(view, conversation).textSeq : nil
+        runs = skipsReplies ? try ReplyRuns(view, conversation) : nil
+        expiredSeq = runs == nil ? 0 : try RetentionRow.read(view, conversation).textSeq
+    }
+
+    /// The runs, if the reader can read every root, so that no reply stands for its thread.
+    var runsWithoutStandIns: ReplyRuns<View>? {
+        expiredSeq == 0 && readable.ranges.map(\.lowerBound) == [1] ? runs : nil
     }
 
     /// Up to `count` entries from one end of a range.
@@ -66,7 +70,7 @@ struct ReplySkipper<View: RowView> {
 
     /// False if the reader can read all from the run's oldest root up to it.
     private func mayHaveStandIns(_ run: ReplyRun, at seqs: Range<EntrySequence>) throws -> Bool {
-        guard let expiredSeq, seqs.upperBound > expiredSeq + 1 else { return false }
+        guard seqs.upperBound > expiredSeq + 1 else { return false }
         return run.oldestRoot <= expiredSeq
             || !readable.ranges.contains {
                 $0.contains(run.oldestRoot) && $0.contains(seqs.lowerBound)
@@ -78,7 +82,7 @@ struct ReplySkipper<View: RowView> {
         var roots: Set<EntrySequence> = []
         try StoredEntry.scan(view, conversation, ClosedRange(seqs)) { entry in
             if let root = entry.body.thread?.root,
-                root <= expiredSeq ?? 0 || !readable.contains(root)
+                root <= expiredSeq || !readable.contains(root)
             {
                 roots.insert(root)
             }

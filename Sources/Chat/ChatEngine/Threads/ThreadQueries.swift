@@ -40,10 +40,7 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
     /// The threads that count for the asker, newest first, with their roots and newest replies.
     package func unreadThreads(in conversation: ConversationID, asker: UserID) throws -> PageView? {
         guard let reader = try Reader(asker, in: conversation, view) else { return nil }
-        let unread = try reader.unread()
-        let roots = Set(
-            try (unread?.followedReplies().map(\.root) ?? [])
-                + (unread?.mentions().compactMap(\.row.hiddenIn) ?? []))
+        let (roots, areAll) = try reader.unread()?.roots() ?? ([], true)
         try chat.prefetch(in: conversation, roots.sorted()) {
             try view.thread($0, in: conversation)
         }
@@ -54,12 +51,13 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
         let threads = try threads(of: newest.map(\.root), reader).sorted { $0.lastSeq > $1.lastSeq }
         let spans =
             try rootSpans(threads.map(\.root), reader) + threads.map { $0.lastSeq...$0.lastSeq }
+        let hasMore = roots.count > newest.count || !areAll
         var page = PageView(
             conversation: conversation,
             entries: try chat.entries(
                 in: spans.sorted { $0.lowerBound < $1.lowerBound }, for: reader),
-            hasMore: roots.count > newest.count, hasMoreBefore: roots.count > newest.count,
-            hasMoreAfter: false, floor: reader.sight.floor)
+            hasMore: hasMore, hasMoreBefore: hasMore, hasMoreAfter: false, floor: reader.sight.floor
+        )
         (page.threads, page.counts) = (threads, try counts(of: reader))
         return page
     }
@@ -71,64 +69,67 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
         try Reader(asker, in: conversation, view).map { try threads(of: roots, $0) } ?? []
     }
 
-    /// A page of all but the hidden replies, with the threads that its entries begin or belong to.
-    func pageWithoutReplies(for reader: Reader<View>, _ anchor: PageAnchor, count: Int) throws
-        -> PageView
-    {
-        let sight = reader.sight
-        let skipper = try ReplySkipper(sight, view, keepsStandIns: true)
-        let part = try SparsePage(anchor, upTo: sight.last, count: count, find: skipper.find) {
-            seqs, _ in
-            !sight.stretches.parts(of: seqs).isEmpty
-        }
-        var page = part.page(of: try chat.entries(in: part.spans, for: reader), sight)
-        page.covered = part.covered.isEmpty ? nil : ClosedRange(part.covered)
-        let roots = page.entries.filter(\.body.isMessage).map { $0.body.thread?.root ?? $0.seq }
-        page.threads = try threads(of: Set(roots).sorted(), reader)
-        return page
+    /// The threads that some entries begin or belong to.
+    func threads(among entries: [Entry], _ reader: Reader<View>) throws -> [ThreadView] {
+        let roots = entries.filter(\.body.isMessage).map { $0.body.thread?.root ?? $0.seq }
+        return try threads(of: Set(roots).sorted(), reader)
     }
 
     private func threads(of roots: [EntrySequence], _ reader: Reader<View>) throws -> [ThreadView] {
         let conversation = reader.sight.conversation
         guard try ReplyRuns(view, conversation) != nil else { return [] }
         let (unread, times) = (try reader.unread(), try chat.times(of: conversation, reader.head))
-        var mentions: [EntrySequence?: UInt64] = [:]
-        for mention in try unread?.mentions() ?? [] {
-            mentions[mention.row.hiddenIn, default: 0] += 1
-        }
+        // One walk usually finds the mentions of all threads.
+        let mentions = try unread?.mentions(in: 0..<EntrySequence.max, .threads)
         func thread(_ root: EntrySequence) throws -> ThreadView? {
             guard var thread = try summary(of: root, reader.sight) else { return nil }
             thread.lastAtMs = times.shown(thread.lastAtMs, of: thread.lastSeq)
-            guard let unread else { return thread }
+            guard let unread, let mentions else { return thread }
             let mark = try unread.mark(in: root)
             (thread.isFollowing, thread.read) = (mark.followsAfter != nil, unread.read(mark))
-            thread.unread = try unread.replies(in: root, mark).count
-            thread.unreadMentions = mentions[root] ?? 0
+            thread.unread = try unread.replyCount(in: thread, mark)
+            thread.unreadMentions =
+                mentions.rest.isEmpty
+                ? UInt64(mentions.found.count { $0.row.hiddenIn == root })
+                : try unread.mentionCount(in: thread)
             return thread
         }
         try chat.prefetch(in: conversation, roots, thread)
         return try roots.compactMap(thread)
     }
 
-    /// The newest few replies tell all but their number. That is stored, and is counted only for a
-    /// reader who may see a part of the thread.
+    /// The newest few replies tell all but their number.
     private func summary(of root: EntrySequence, _ sight: Sight) throws -> ThreadView? {
         guard let row = try view.thread(root, in: sight.conversation), root < row.lastSeq else {
             return nil
         }
         let seqs = (root + 1)..<(row.lastSeq + 1)
         let parts = sight.stretches.parts(of: seqs)
-        var thread = ThreadView(root: root)
+        var (thread, looked) = (ThreadView(root: root), 0)
         try view.scanReplies(to: root, in: sight.conversation, parts, isReversed: true) {
             seq, reply in
-            if thread.replyCount == 0 { (thread.lastSeq, thread.lastAtMs) = (seq, reply.atMs) }
-            thread.replyCount += 1
-            guard thread.replyCount <= 20, thread.writers.count < 3 else { return parts != [seqs] }
+            if looked == 0 { (thread.lastSeq, thread.lastAtMs) = (seq, reply.atMs) }
+            looked += 1
             if !thread.writers.contains(reply.sender) { thread.writers.append(reply.sender) }
-            return true
+            return looked < 20 && thread.writers.count < 3
         }
-        guard thread.replyCount > 0 else { return nil }
-        if parts == [seqs] { thread.replyCount = row.replyCount }
+        guard looked > 0 else { return nil }
+        func count(in ranges: [Range<EntrySequence>]) throws -> UInt64 {
+            var count: UInt64 = 0
+            try view.scanReplies(to: root, in: sight.conversation, ranges) { _, _ in
+                count += 1
+                return count < ThreadView.countMax
+            }
+            return count
+        }
+        // The row has the number of all replies, so it will do to count those out of sight.
+        let holes = zip(
+            [seqs.lowerBound] + parts.map(\.upperBound), parts.map(\.lowerBound) + [seqs.upperBound]
+        )
+        let unseen = try count(in: holes.map { $0..<$1 })
+        thread.replyCount =
+            unseen < ThreadView.countMax
+            ? row.replyCount - min(unseen, row.replyCount) : try count(in: parts)
         return thread
     }
 

@@ -114,6 +114,25 @@ extension RowView {
             return try body(seq, row(.conversations, key, value: value))
         }
     }
+
+    /// The seqs of the first `limit` such rows, from one end of the range.
+    func seqs(
+        in seqs: Range<EntrySequence>, keyed key: (EntrySequence) -> [UInt8],
+        isReversed: Bool = false, limit: Int
+    ) throws -> [EntrySequence] {
+        if seqs.isEmpty { return [] }
+        var found: [EntrySequence] = []
+        try scan(
+            .conversations, from: key(seqs.lowerBound), to: key(seqs.upperBound),
+            isReversed: isReversed
+        ) { key, _ in
+            if let seq = OrderedKey.integer(UInt64.self, in: key, at: key.count - 8) {
+                found.append(seq)
+            }
+            return found.count < limit
+        }
+        return found
+    }
 }
 
 extension Stretches {

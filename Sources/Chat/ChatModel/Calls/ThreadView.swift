@@ -1,11 +1,12 @@
 /// A thread, as far as one reader may see it.
 package struct ThreadView: Equatable, Sendable {
-    /// The most unread replies that are counted in one thread.
-    package static let unreadMax: UInt64 = 100
+    /// The counts of unread replies and of mentions stop here.
+    package static let countMax: UInt64 = 100
 
     /// The seq of its first message.
     package var root: EntrySequence
-    /// The replies that are not erased.
+    /// The replies that are not erased. It stops at ``countMax`` only if as many others are out of
+    /// the reader's sight.
     package var replyCount: UInt64 = 0
     /// The newest of them; 0 without any.
     package var lastSeq: EntrySequence = 0
@@ -45,8 +46,8 @@ package struct ThreadCounts: Equatable, Sendable {
 
 /// A choice among the entries of a conversation.
 package enum PagePart: Equatable, Sendable {
-    /// All but the replies that only their threads show.
-    case withoutReplies(PageAnchor)
+    /// Those that a filter leaves.
+    case filtered(EntryFilter, PageAnchor)
     /// The replies in the thread of a root or a reply.
     case thread(EntrySequence, PageAnchor)
     /// The roots and newest replies of the threads that count for the asker.

@@ -207,7 +207,7 @@ package struct PageView: Equatable, Sendable {
     package var hasMoreAfter: Bool
     /// The first seq the asker may read.
     package var floor: EntrySequence
-    /// In a page without replies: the seqs of which it has all others.
+    /// In a page that leaves entries out: the seqs of which it has all others.
     package var covered: ClosedRange<EntrySequence>?
     /// The threads that the entries begin or belong to. Only a ``PagePart`` has them.
     package var threads: [ThreadView] = []

@@ -14,8 +14,10 @@ extension ShardLevel {
     package var keepsDeviceSecrets: Bool { isNewest }
     /// Wrong codes for turning a second factor off are counted apart.
     package var countsCodesApart: Bool { isNewest }
-    /// A mark that passes no hidden reply does not look for unread ones.
-    package var settlesWithoutSearch: Bool { isNewest }
+    /// A mark reads a bounded number of rows, and seeks no unread reply if it passes none.
+    package var boundsMarks: Bool { isNewest }
+    /// Long conversations index their notices, and tally the messages that are unread for nobody.
+    package var indexesHistory: Bool { isNewest }
     /// The meta shard keeps the settings of each node.
     package var sharesSettings: Bool { isNewest }
     /// A node answers roll calls.

@@ -5,13 +5,12 @@ package enum PageCalls {
     /// Where a page lies, and the most entries that it may have.
     package typealias Window = (PageAnchor, Int)
 
-    /// The flag says whether the page has the replies that only threads show.
-    package static let listEntries = Endpoint<(ConversationID, Window, Bool), PageView>(
+    package static let listEntries = Endpoint<(ConversationID, Window, EntryFilter), PageView>(
         .get, "/v1/conversations/:conversation/entries", .user, id: "listEntries",
-        takes: .all(InPath.conversation, window, InQuery.flag("replies", default: true)),
-        gives: page,
+        takes: .all(InPath.conversation, window, filter), gives: page,
         note: "It takes at most one of before, after and around, each a seq. With "
-            + "replies=false, it leaves out what only threads show.")
+            + "replies=false, it leaves out what only threads show. With changes=false, it "
+            + "leaves out the edits, erasures, reactions and expiries, which its messages show.")
 
     package static let listUnreadThreads = Endpoint<ConversationID, PageView>(
         .get, "/v1/conversations/:conversation/threads", .user, id: "listUnreadThreads",
@@ -69,6 +68,12 @@ package enum PageCalls {
         WirePage.self, write: { $1 = $2.writer.page($0) }, read: { try WireViews.page($0) })
 
     private static let window: RequestCodec<Window> = .all(InQuery.anchor, InQuery.limit)
+
+    private static var filter: RequestCodec<EntryFilter> {
+        RequestCodec.fields(of: EntryFilter.all)
+            .with(\.hasReplies, InQuery.flag("replies", default: true))
+            .with(\.hasChanges, InQuery.flag("changes", default: true))
+    }
 
     private static var mentions: RequestCodec<(PageAnchor, Bool)> {
         var mentions = RequestCodec.all(InQuery.anchor, InQuery.flag("unread"))

@@ -46,10 +46,9 @@ package final class Conversations: Feature {
 
     private func addPageRoutes(to routes: inout Routes) {
         routes.on(PageCalls.listEntries, reading: .conversation) { [self] call, answer in
-            let (id, (anchor, limit), hasReplies) = call.input
+            let (id, (anchor, limit), filter) = call.input
             let (asker, answer) = (call.identity, fitting(answer, anchor))
-            if hasReplies { return page(id, anchor, limit: limit, for: asker, answer: answer) }
-            page(id, part: .withoutReplies(anchor), limit: limit, for: asker, answer: answer)
+            page(id, part: .filtered(filter, anchor), limit: limit, for: asker, answer: answer)
         }
         routes.on(PageCalls.listUnreadThreads, reading: .conversation) { [self] call, answer in
             page(
@@ -144,9 +143,9 @@ package final class Conversations: Feature {
             let asker = identity.user
             let page: PageView? =
                 switch part {
-                case .withoutReplies(let anchor):
+                case .filtered(let filter, let anchor):
                     try queries.page(
-                        of: id, asker: asker, anchor: anchor, limit: limit, hasReplies: false)
+                        of: id, asker: asker, anchor: anchor, limit: limit, filter: filter)
                 case .thread(let seq, let anchor):
                     try queries.threads.thread(
                         seq, in: id, asker: asker, anchor: anchor, limit: limit)

@@ -39,6 +39,7 @@ import Testing
             else { continue }
             try checkThatCountsLeadSomewhere(user, hint)
             try checkPages(user, hint)
+            try checkThatShortWalksErrUpwards(user, hint)
         }
         #expect(sums.allSatisfy { $0 > 50 }, "seed \(seed): \(sums)")
     }
@@ -153,6 +154,18 @@ import Testing
         #expect(try cleared.counts(of: user, in: room) == [0, 0, 0, 0], hint)
     }
 
+    private func checkThatShortWalksErrUpwards(_ user: UserID, _ hint: Comment) throws {
+        guard let short = try world.glance(of: user, in: room, looksMax: 2),
+            let whole = try world.glance(of: user, in: room, looksMax: .max)
+        else { return }
+        let due = model.due(user)
+        #expect(zip(short.counts, due.counts).allSatisfy { $0 >= $1 }, hint)
+        let state = try #require(try world.ask.changed(room, asker: user))
+        let first = (due.replies + due.replyMentions).min() ?? .max
+        #expect(whole.settled == min(first - 1, state.read), hint)
+        #expect(short.settled <= whole.settled, hint)
+    }
+
     private func checkPages(_ user: UserID, _ hint: Comment) throws {
         let readable = try walk {
             try world.ask.page(of: room, asker: user, anchor: $0, limit: 200)
@@ -172,7 +185,8 @@ import Testing
         for isReversed in [false, true] {
             let found = try walk(isReversed: isReversed) {
                 let page = try world.ask.page(
-                    of: room, asker: user, anchor: $0, limit: 7, hasReplies: false)
+                    of: room, asker: user, anchor: $0, limit: 7,
+                    filter: EntryFilter(hasReplies: false))
                 threads += page?.threads ?? []
                 return page
             }

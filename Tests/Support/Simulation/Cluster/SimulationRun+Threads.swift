@@ -33,7 +33,8 @@ extension SimulationRun {
             }
             if wanted.count > 1 { world.marks.reach(.threadRead) }
         }
-        guard !threads.isEmpty, let page = page(.withoutReplies(.newest)) else { return }
+        let filter = EntryFilter(hasReplies: false)
+        guard !threads.isEmpty, let page = page(.filtered(filter, .newest)) else { return }
         let shown = log.filter { !$0.body.isHiddenReply && $0.seq >= page.covered?.first ?? 0 }
         compare(page.entries, with: shown, "the page without replies")
     }

@@ -42,6 +42,9 @@ enum ChatRowKind: UInt16, CaseIterable {
     case run = 0x021E
     case threadMark = 0x021F
     case followed = 0x0220
+    case indexStart = 0x0221
+    case notice = 0x0222
+    case tally = 0x0223
 
     case profile = 0x0300
     case credential = 0x0301
@@ -156,6 +159,12 @@ enum ChatRowKind: UInt16, CaseIterable {
                 .row(ThreadMarkRow.self), .older)
         case .followed:
             define("followed", .conversation, [.id("user"), .number("root")], .empty, .older)
+        case .indexStart: define("index start", .conversation, [], .row(IndexStartRow.self), .older)
+        case .notice: define("notice", .conversation, [.number("seq")], .empty, .older)
+        case .tally:
+            define(
+                "tally", .conversation, [.number("size"), .number("after seq"), .id("sender")],
+                .row(Tally.self), .older)
         case .profile: define("profile", .user, [], .row(ProfileRow.self), .newer(.profile))
         case .credential:
             define("credential", .user, [], .secret("passwordHash"), .newer(.password))
