@@ -110,3 +110,17 @@ test("a busy thread does not push the conversation out of the stored entries", a
   await page.receive(...Array.from({ length: 1100 }, reply));
   assert.deepEqual(seqs(history.tail), [1, 2, 3, 4, ...range(904, 1103)]);
 });
+
+test("reactions do not bury the newest messages, nor the older ones", async () => {
+  const server = new Server();
+  for (const count of [10, 60]) {
+    const [{ seq: target }] = server.write(count);
+    for (let i = 0; i < 2000; i++) server.append({ reaction: { target, emoji: "👍" } });
+  }
+  const { history } = (await Page.open(server)).garden;
+  const texts = () => history.entries.flatMap(({ message }) => message?.text ?? []);
+  await history.load();
+  assert.deepEqual([texts(), history.isBehind], [server.texts().slice(10), false]);
+  await history.loadOlder();
+  assert.deepEqual([texts(), history.moreBefore], [server.texts(), false]);
+});

@@ -109,3 +109,36 @@ test("a waiting mark is dropped after a restore", async () => {
   await pass(1000);
   assert.deepEqual([server.calls, page.garden.read], [[], 0]);
 });
+
+test("a count at the server's bound stays there when a part of it is read", async () => {
+  const server = new Server();
+  server.write(3);
+  server.fields = { threads: { unread: 3, unreadReplies: 100, unreadReplyMentions: 0, read: 0 } };
+  const thread = { root: 1, replies: 30, lastSeq: 3, following: true, unread: 30 };
+  server.intercept = (url) => (/threads$/.test(url) ? [200, { threads: [thread] }] : undefined);
+  const { garden: c, store } = await Page.open(server);
+  await c.threads.fetch("threads", {});
+  store.marks.readThread(c, 1, 3);
+  assert.deepEqual([c.threads.countsIn(1).unread, c.threads.count], [0, 100]);
+});
+
+test("mentions beyond the server's bound are counted as they are reached", async () => {
+  const server = new Server();
+  for (let i = 0; i < 450; i++) server.append({ message: { text: "Ada", mentions: [ADA.id] } });
+  server.fields = { unreadMentions: 100 };
+  server.intercept = (url) => {
+    if (!/mentions/.test(url)) return;
+    const after = Number(new URL(url, location).searchParams.get("after"));
+    const entries = server.logs.garden.slice(after, after + 200);
+    return [200, { entries, moreAfter: after + 200 < 450 }];
+  };
+  const { garden: c, store } = await Page.open(server);
+  const counts = [];
+  for (const read of [10, 190, 440]) {
+    store.marks.see(c, read);
+    counts.push(Math.min(c.calls, 100));
+    server.fields = { read, unread: 450 - read, unreadMentions: Math.min(450 - read, 100) };
+    await pass(2000);
+  }
+  assert.deepEqual([...counts.slice(0, 2), c.calls], [100, 100, 10]);
+});

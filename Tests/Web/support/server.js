@@ -66,9 +66,15 @@ export class Server {
     return { conversation, cid, seq, m, atMs, duplicate: Boolean(old) };
   }
 
-  #page(conversation, { after, before, around, limit }) {
+  #page(conversation, { after, before, around, limit, changes }) {
     const log = this.logs[conversation];
     const end = Number(before ?? log.length + 1) - 1;
+    if (changes && !after && !around) {
+      const all = log.slice(0, end).filter(({ message }) => message);
+      const entries = structuredClone(all.slice(-limit));
+      const moreBefore = all.length > entries.length;
+      return { entries, moreBefore, firstSeq: moreBefore ? entries[0].seq : 1, lastSeq: end };
+    }
     const first = Math.max(0, after ?? (around ? around - 1 - (limit >> 1) : end - limit));
     const entries = structuredClone(log.slice(first, Math.min(end, first + Number(limit))));
     return { entries, moreBefore: first > 0, more: entries.at(-1)?.seq < log.length };

@@ -1,39 +1,44 @@
 // What waits for the user: in the title, on the tab's icon, and on the icon of the installed page.
 // Direct messages, mentions, answers and the replies in followed threads are counted. Other news is
 // a dot, unless it is muted.
+import { COUNTED } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { $, el, say } from "../parts/dom.js";
-import { listed, t } from "../parts/words.js";
+import { bounded, listed, t } from "../parts/words.js";
 
 const SIDE = 64;
 const DOT = -1;
 const bird = el("img", { src: "icon.svg", onload: () => paintIcon() });
 let shown = null; // It is a count or DOT.
+let shownText;
 
 export function paintBadge(store) {
   let count = 0;
   let calls = 0;
   let replies = 0; // Those that name the user are among the calls.
   let hasNews = false;
+  let textOf = String;
   for (const c of store.conversations.values()) {
     if (!c.kind) continue;
     calls += c.calls;
     replies += Math.max(0, c.callsApart + c.threads.count - c.calls);
     count += (c.isGroup || c.isMuted ? c.callsApart : c.unread) + c.threads.count;
+    if (Math.max(c.calls, c.threads.count) >= COUNTED) textOf = bounded;
     hasNews ||= c.unread > 0 && !c.isMuted;
   }
-  say($("inbox-count"), calls + replies && String(calls + replies));
+  say($("inbox-count"), calls + replies && textOf(calls + replies));
   $("inbox-count").ariaLabel = listed(
     [
-      calls && t("mentionCount", { count: calls }),
-      replies && t("threadCount", { count: replies }),
+      calls && t("mentionCount", { count: textOf(calls) }),
+      replies && t("threadCount", { count: textOf(replies) }),
     ].filter(Boolean),
   );
   if (hasNews) count ||= DOT;
-  if (count === shown) return;
+  if (count === shown && textOf(count) === shownText) return;
   const isSameIcon = Math.min(count, shown) > 99;
   shown = count;
-  document.title = count > 0 ? `(${count}) Magpie` : count ? "• Magpie" : "Magpie";
+  shownText = textOf(count);
+  document.title = count > 0 ? `(${shownText}) Magpie` : count ? "• Magpie" : "Magpie";
   navigator.setAppBadge?.(count === DOT ? undefined : count).catch(ignoreExpected);
   if (!isSameIcon) paintIcon();
 }

@@ -226,20 +226,20 @@ export class News {
   async #begin(view) {
     const { id, head, read, expiredSeq = 0 } = view;
     const after = Math.max(Number(expiredSeq), Number(head) - NEWEST_MAX, Number(read) - CONTEXT);
-    const isFar = view.threads && Number(head) - Number(read) > NEWEST_MAX - CONTEXT;
+    const isBuried = Number(view.lastMessage?.seq) <= after;
+    const isFar = (view.threads || isBuried) && Number(head) - Number(read) > NEWEST_MAX - CONTEXT;
     const page = await (isFar ? this.#pullRoots(view) : this.#pull(view, after));
     const moreBefore = Boolean(page?.moreBefore) && after > Number(expiredSeq);
     const threads = page?.threads ?? [];
     return { copy: new Copy({ id, epoch: this.#epoch, moreBefore, threads }), page };
   }
 
-  // The newest entries might all be replies in a thread. The copy then has the conversation
-  // without them, and ends in the newest entry, by which the next sync resumes.
+  // The newest entries might all be replies in a thread, or reactions. The copy then has the
+  // conversation without them, and ends in the newest entry, by which the next sync resumes.
   async #pullRoots({ id }) {
-    const page = await this.#api.get(`v1/conversations/${id}/entries?replies=false&limit=200`);
-    const end =
-      page &&
-      (await this.#api.get(`v1/conversations/${id}/entries?around=${page.lastSeq}&limit=1`));
+    const path = `v1/conversations/${id}/entries`;
+    const page = await this.#api.get(`${path}?replies=false&changes=false&limit=200`);
+    const end = page && (await this.#api.get(`${path}?around=${page.lastSeq}&limit=1`));
     const last = end?.entries?.find(({ seq }) => seq === page.lastSeq);
     const entries = (page?.entries ?? []).filter(({ seq }) => seq !== last?.seq);
     return last && { ...page, entries: [...entries, last], more: false };

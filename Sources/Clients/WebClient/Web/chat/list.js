@@ -7,7 +7,7 @@ import { attempt } from "../parts/dialog.js";
 import { $, arrange, classes, dots, el, icon, say } from "../parts/dom.js";
 import { onHold } from "../parts/hold.js";
 import { whenOf } from "../parts/times.js";
-import { t, withWords } from "../parts/words.js";
+import { bounded, t, withWords } from "../parts/words.js";
 import { lastLine } from "./last.js";
 import { typingText } from "./presence.js";
 import { Stillness } from "./stillness.js";
@@ -297,22 +297,22 @@ export class List {
               calls > 0 &&
                 badge(
                   "at",
-                  t("mentionCount", { count: calls }),
-                  calls > 1 ? `@${calls}` : icon("at"),
+                  t("mentionCount", { count: bounded(calls) }),
+                  calls > 1 ? `@${bounded(calls)}` : icon("at"),
                 ),
               replies > 0 &&
                 badge(
                   "replies",
-                  t("threadCount", { count: replies }),
+                  t("threadCount", { count: bounded(replies) }),
                   icon("thread"),
-                  replies > 99 ? "99+" : String(replies),
+                  bounded(replies),
                 ),
               isNew &&
                 (unread > 0 || c.mine.markedUnread) &&
                 badge(
                   isMuted && "quiet",
                   c.unread ? t("unreadCount", { count: c.unread }) : t("markedUnread"),
-                  c.unread > 99 ? "99+" : String(c.unread || ""),
+                  c.unread ? bounded(c.unread) : "",
                 ),
             ),
         },

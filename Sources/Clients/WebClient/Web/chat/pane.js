@@ -9,7 +9,7 @@ import { goToList } from "../parts/address.js";
 import { avatar } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
 import { $, hasKeyboard, icon, refill, say, showColumn } from "../parts/dom.js";
-import { listed, t, withWords } from "../parts/words.js";
+import { bounded, listed, t, withWords } from "../parts/words.js";
 import { Log } from "./log.js";
 import { Panel } from "./panel.js";
 import { presenceText, typingText } from "./presence.js";
@@ -188,11 +188,10 @@ export class Pane {
 
   // It counts the replies that wait in other threads than the open one.
   paintNextThread({ threads, history: { aside } }) {
-    const { unread, calls } = threads.countsIn(aside?.root);
-    const count = threads.count - Math.max(threads.follows(aside?.root) ? unread : 0, calls);
+    const count = threads.countBesides(aside?.root);
     $("next-thread").hidden = count <= 0;
     $("entries").classList.toggle("with-replies", count > 0);
-    say($("next-thread").lastChild, count > 0 && t("newReplies", { count }));
+    say($("next-thread").lastChild, count > 0 && t("newReplies", { count: bounded(count) }));
   }
 
   paintHead(c) {

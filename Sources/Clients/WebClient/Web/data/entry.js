@@ -3,6 +3,9 @@
 // The sender of entries that no user caused.
 export const SERVER = "00000000-0000-0000-0000-000000000000";
 
+// The server's counts of mentions and of unread replies stop here.
+export const COUNTED = 100;
+
 export const number = (value) => Number(value || 0);
 
 // The server's words beside `encrypted` count for nothing. encryption/reader.js fills in the real
@@ -62,6 +65,9 @@ export function indexOf(entries, seq) {
 
 // The seq of the message that an entry changes, or 0.
 export const targetOf = (entry) => number((entry.reaction || entry.erase || entry.edit)?.target);
+
+// Whether an entry shows only in the messages that it has changed.
+export const isChange = (entry) => Boolean(targetOf(entry) || entry.expiry);
 
 // The message after a change. `me` is the reader.
 export function changed(message, entry, me) {

@@ -1,9 +1,9 @@
 // The entries of a conversation that the client has. `entries` are the newest ones, without a hole.
 //
-// They may lack hidden replies, which pages leave out. If a page begins or ends at one, an entry
-// with `isSkipped` and no content stands in for it, so that a stretch still says what it covers.
+// They may lack hidden replies and changes, which pages leave out. If a page begins or ends at one,
+// an entry with `isSkipped` and no content stands in for it, so that a stretch says what it covers.
 import { isPassing } from "./api.js";
-import { changed, entryOf, indexOf, number, placed, targetOf } from "./entry.js";
+import { changed, entryOf, indexOf, isChange, number, placed, targetOf } from "./entry.js";
 import { ignoreExpected } from "./failure.js";
 
 const PAGE = 60;
@@ -30,6 +30,7 @@ export class History {
   moreBefore = false;
   isLoaded = false;
   isBeingRead = false;
+  isBuried = false; // A page with all entries has had more changes than messages.
   shelved = 0; // The copy on the shelf ends at this seq.
   restored; // This promise resolves once that copy has been read.
   context = null; // Older {entries, moreBefore} are shown instead, with a hole up to `entries`.
@@ -91,7 +92,7 @@ export class History {
     return [...new Map(all.map((e) => [e.seq, e])).values()].sort((a, b) => a.seq - b.seq);
   }
 
-  // Whether nothing but hidden replies is missing after `seq`.
+  // Whether nothing but hidden replies and changes is missing after `seq`.
   holdsAllAfter(seq) {
     return this.isLoaded && !this.isBehind && (!this.moreBefore || this.entries[0]?.seq <= seq + 1);
   }
@@ -254,7 +255,7 @@ export class History {
     return fields;
   }
 
-  // A page with all replies.
+  // A page with all entries.
   async pull(anchor) {
     const { conversation: c } = this;
     const pull = { conversation: c.id, ...this.fieldsFor(anchor) };
@@ -267,11 +268,11 @@ export class History {
     return this.stretchOf(entries, page);
   }
 
-  // A page without hidden replies, whose roots get their summaries.
+  // A page without hidden replies and changes, whose roots get their summaries.
   async pullRoots(anchor) {
     const { id: conversation, threads } = this.conversation;
     const { after, ...fields } = this.fieldsFor(anchor);
-    const query = { ...fields, after: after?.toString(), replies: "false" };
+    const query = { ...fields, after: after?.toString(), replies: "false", changes: "false" };
     const { entries, ...page } = await threads.fetch("entries", query);
     const [first, last] = [page.firstSeq, page.lastSeq].map(number);
     const skipped = (seq) => ({ conversation, seq, atMs: 0, isSkipped: true });
@@ -289,10 +290,16 @@ export class History {
     return this.unexpired({ entries, moreBefore: Boolean(moreBefore) });
   }
 
-  // Replies follow their roots. So back from the head the socket will do, until it brings one.
+  // Replies follow their roots. So back from the head the socket will do, until it brings one, or
+  // mostly changes.
   async pullBack(anchor) {
-    const page = !this.conversation.threads.exist && (await this.pull(anchor));
-    return page && !hasReplies(page.entries) ? page : this.pullRoots(anchor);
+    const page = !this.needsRoots() && (await this.pull(anchor));
+    return page && !this.needsRoots(page) ? page : this.pullRoots(anchor);
+  }
+
+  needsRoots({ entries = [], moreBefore } = {}) {
+    if (moreBefore && 2 * entries.filter(isChange).length > entries.length) this.isBuried = true;
+    return this.isBuried || this.conversation.threads.exist || hasReplies(entries);
   }
 
   async restore() {
@@ -343,8 +350,9 @@ export class History {
   async loadNewest() {
     const page = await this.pull({});
     const { entries } = page;
-    const hasThreads = this.conversation.threads.exist || hasReplies(entries);
-    const roots = hasThreads && (await this.pullRoots({}));
+    // Both pages end at the same entry, so that no change of a reply falls between them.
+    const anchor = entries.length ? { before: entries.at(-1).seq + 1 } : {};
+    const roots = this.needsRoots(page) && (await this.pullRoots(anchor));
     if (this.isLoaded) this.context = null;
     this.loose.clear();
     this.replace(roots ? { ...roots, entries: withReplies(roots.entries, entries) } : page);
@@ -426,6 +434,12 @@ export class History {
   hold(seq, entry) {
     if (this.loose.size >= LOOSE) this.loose.delete(this.loose.keys().next().value);
     this.loose.set(seq, entry);
+  }
+
+  // The entry that has changed a message, if it falls among the loaded ones, which may lack it.
+  peekChange(seq) {
+    const isAmong = ({ entries }) => entries[0]?.seq < seq && seq <= entries.at(-1).seq;
+    return isAmong(this) || isAmong(this.view) ? this.peek(seq) : this.find(seq);
   }
 
   // An entry for painting: null if the user cannot read it, undefined while it is on its way.

@@ -1,10 +1,10 @@
 // The unread messages of one conversation that name or answer the user, apart from hidden
 // replies, which threads.js counts. One that the user has seen is done, though it stays unread.
 //
-// The server tells how many there are, and entries keep that number exact. An edit, an erasure or a
-// read mark can do so only if the seqs are known. They are asked for when the first such change
-// falls among those that the server has only counted, and are known from then on.
-import { entryOf, number } from "./entry.js";
+// The server tells how many there are, up to a bound, and entries keep that number exact. An edit,
+// an erasure or a read mark can do so only if the seqs are known. They are asked for when the first
+// such change falls among those that the server has only counted, and are known from then on.
+import { COUNTED, entryOf, number } from "./entry.js";
 import { ignoreExpected } from "./failure.js";
 
 const PAGE = 200;
@@ -20,6 +20,7 @@ export class Mentions {
   known = new Map(); // seq → whether it is a reply to the user, which no edit changes
   // So many more lie above the seq `from` and up to the seq `upTo`, where none is known.
   hidden = 0;
+  isBounded = false; // The server has stopped counting, so `hidden` may be too low.
   from = 0;
   upTo = 0;
   waiting = []; // These edits and erasures are about that stretch.
@@ -32,7 +33,7 @@ export class Mentions {
   }
 
   get count() {
-    return this.known.size + this.hidden;
+    return Math.max(this.known.size + this.hidden, this.isBounded && this.hidden ? COUNTED : 0);
   }
 
   // The server's count at a head and a read mark.
@@ -49,7 +50,9 @@ export class Mentions {
       return;
     }
     const later = [...this.known].filter(([seq]) => seq > head);
-    const hidden = count + later.length - this.known.size;
+    this.isBounded = count >= COUNTED;
+    const least = this.isBounded ? Math.sign(this.hidden) : -Infinity;
+    const hidden = Math.max(count + later.length - this.known.size, least);
     this.revised = Math.max(this.revised, head);
     if (!hasMissed && Math.sign(hidden) === Math.sign(this.hidden)) {
       this.hidden = hidden;
@@ -129,7 +132,7 @@ export class Mentions {
     for (const seq of known.keys()) if (seq <= floor) known.delete(seq);
     this.from = Math.max(from, floor);
     if (floor >= this.upTo) this.hidden = 0;
-    else if (floor > from) this.learn();
+    else if (floor > from || this.count > known.size + this.hidden) this.learn();
   }
 
   // The read mark has moved back over so many.
@@ -195,7 +198,7 @@ export class Mentions {
     store.changed();
   }
 
-  fill({ entries, moreAfter }) {
+  fill({ entries, moreAfter, lastSeq }) {
     const { store, known, from, upTo } = this;
     const found = entries.filter(
       ({ seq, isHidden, from: author }) =>
@@ -210,7 +213,7 @@ export class Mentions {
     for (const { edit } of found.length > this.hidden ? this.waiting : [])
       if (names(edit, store.me.id) && !known.get(number(edit.target)))
         known.delete(number(edit.target));
-    this.from = Math.max(from, moreAfter ? entries.at(-1).seq : upTo);
+    this.from = Math.max(from, moreAfter ? number(lastSeq) || entries.at(-1).seq : upTo);
     this.hidden = this.from < upTo ? Math.max(1, this.hidden - found.length) : 0;
     if (this.hidden) store.learnSoon(this.c);
   }

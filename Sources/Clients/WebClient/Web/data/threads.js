@@ -3,7 +3,7 @@
 //
 // The server counts, and live entries keep its numbers up to date. Whatever else may change them
 // begins a new round. A summary of an earlier round is asked for again once it is wanted.
-import { entryOf, number } from "./entry.js";
+import { COUNTED, entryOf, number } from "./entry.js";
 import { ignoreExpected } from "./failure.js";
 import { names } from "./mentions.js";
 import { offline } from "./socket.js";
@@ -11,10 +11,15 @@ import { offline } from "./socket.js";
 const WRITERS = 3;
 const PAGE = 60;
 
+// A count at the server's bound may be far higher. It stays until the server has counted again.
+const less = (count, gone) =>
+  count < COUNTED || gone === Infinity ? Math.max(0, count - gone) : count;
+
 // `seen` is how far this device has read, which the server may not know yet.
 const summaryOf = (view, round, seen = 0) => ({
   root: number(view.root),
   replies: number(view.replies),
+  isBounded: Boolean(view.isBounded), // There may be more replies.
   lastSeq: number(view.lastSeq),
   lastAtMs: number(view.lastAtMs),
   writers: view.writers || [],
@@ -47,6 +52,16 @@ export class Threads {
   // Whoever is named follows, except by @everybody, so the two counts mostly overlap.
   get count() {
     return Math.max(this.unread, this.calls);
+  }
+
+  // How many replies wait in other threads than one.
+  countBesides(root) {
+    const countIn = (one) => {
+      const { unread, calls } = this.countsIn(one);
+      return Math.max(this.follows(one) ? unread : 0, calls);
+    };
+    if (countIn(root) < COUNTED) return less(this.count, countIn(root));
+    return this.forMe.reduce((sum, one) => sum + (one.root === root ? 0 : countIn(one.root)), 0);
   }
 
   at(root) {
@@ -115,7 +130,7 @@ export class Threads {
     if (this.#store.marks.isAhead(c)) return;
     this.read = Math.max(this.read, number(counts?.read));
     const [all, calls] = [counts?.unreadReplies, counts?.unreadReplyMentions].map(number);
-    const unread = Math.max(0, all - this.#passed.filter((seq) => seq > read).length);
+    const unread = less(all, this.#passed.filter((seq) => seq > read).length);
     if (c.left) this.unread = this.calls = 0;
     else if (head >= c.head) Object.assign(this, { unread, calls });
     else if (unread !== this.unread || calls !== this.calls) this.#store.learnSoon(c);
@@ -264,10 +279,10 @@ export class Threads {
 
   #subtract(summary, unread, calls) {
     const had = this.countsIn(summary.root);
-    summary.unread = Math.max(0, had.unread - unread);
-    summary.unreadMentions = Math.max(0, had.calls - calls);
-    if (summary.following) this.unread = Math.max(0, this.unread - had.unread + summary.unread);
-    this.calls = Math.max(0, this.calls - had.calls + summary.unreadMentions);
+    summary.unread = less(had.unread, unread);
+    summary.unreadMentions = less(had.calls, calls);
+    if (summary.following) this.unread = less(this.unread, had.unread - summary.unread);
+    this.calls = less(this.calls, had.calls - summary.unreadMentions);
   }
 
   // Answers a function that undoes it.
@@ -315,6 +330,7 @@ export class Threads {
     const old = this.at(number(view.root));
     const summary = summaryOf(view, round, old?.seen);
     if (old?.round > round) return;
+    summary.isBounded = summary.replies === COUNTED && (summary.root < c.floor || c.left);
     const isPassed = (seq) => seq > told && c.history.find(seq)?.thread === summary.root;
     if (summary.read > number(view.read) || (old && this.#passed.some(isPassed))) {
       summary.unread = Math.min(summary.unread, old.unread);
@@ -350,7 +366,7 @@ export class Threads {
   renewAt(seqs) {
     const root = seqs.find((seq) => this.at(seq) && this.#isStale(seq));
     if (!root || !this.#store.link.isReady) return;
-    const fields = { replies: "false", after: String(root - 1), limit: PAGE };
+    const fields = { replies: "false", changes: "false", after: String(root - 1), limit: PAGE };
     this.#c.history
       .once("summaries", () => this.#renew(root, "entries", fields))
       .catch(ignoreExpected);

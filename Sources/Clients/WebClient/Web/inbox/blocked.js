@@ -67,10 +67,11 @@ export class Blocked {
 
   async #settleMentions(c) {
     for (let after = 0; after !== undefined; ) {
-      const { entries, moreAfter } = await c.mentions.page({ after, limit: PAGE, unread: true });
+      const page = await c.mentions.page({ after, limit: PAGE, unread: true });
+      const { entries, moreAfter, lastSeq } = page;
       for (const { seq } of entries.filter((entry) => this.#isBlocked(entry)))
         this.#store.marks.change(c, { mention: seq });
-      after = moreAfter ? entries.at(-1)?.seq : undefined;
+      after = moreAfter ? (lastSeq ?? entries.at(-1)?.seq) : undefined;
     }
   }
 

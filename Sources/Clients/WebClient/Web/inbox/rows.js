@@ -6,7 +6,7 @@ import { addressOf, threadAddressOf } from "../parts/address.js";
 import { avatar, button, iconButton } from "../parts/controls.js";
 import { arrange, classes, el, icon } from "../parts/dom.js";
 import { whenOf } from "../parts/times.js";
-import { t } from "../parts/words.js";
+import { bounded, t } from "../parts/words.js";
 
 // A saved message that no key will ever open is left out. A mention counts all the same.
 const isListed = ({ message }, isSaved) =>
@@ -85,7 +85,7 @@ function threadPart(store, c, { root, first, reply }) {
   return nested(`thread ${root}`, () => el("li"), [
     linkPart(store, reply, {
       href: threadAddressOf(c.id, root),
-      note: count > 0 && t("newReplies", { count }),
+      note: count > 0 && t("newReplies", { count: bounded(count) }),
       isUnread: count > 0,
       about: rootLine(store, c, root, first),
       ...(store.relations.blocked.has(reply.from) && { text: "…" }),
@@ -121,8 +121,12 @@ function headPart(store, c, isSaved) {
           count &&
             el(
               "span",
-              { class: "count at", role: "img", ariaLabel: t("mentionCount", { count }) },
-              String(count),
+              {
+                class: "count at",
+                role: "img",
+                ariaLabel: t("mentionCount", { count: bounded(count) }),
+              },
+              bounded(count),
             ),
         ),
     },

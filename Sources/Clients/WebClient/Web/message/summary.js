@@ -38,7 +38,7 @@ export const quoted = (store, { from, message }) =>
 // unless files expire.
 export function erasedText(store, { conversation, from, message }) {
   const c = store.at(conversation);
-  const cause = c.history.find(message.revision);
+  const cause = c.history.peekChange(message.revision);
   const by = cause?.erase ? cause.from : c.kind === "DIRECT" && !c.retention.files && from;
   return cause?.expiry ? t("filesExpired") : erasureText(store, by);
 }

@@ -3,10 +3,13 @@ import { isInThread } from "../data/entry.js";
 import { avatar, button } from "../parts/controls.js";
 import { classes, el, icon, refill } from "../parts/dom.js";
 import { whenOf } from "../parts/times.js";
-import { t } from "../parts/words.js";
+import { bounded, t } from "../parts/words.js";
 
 export const rootlessText = (c, root) =>
   root <= c.expiredSeq ? t("rootHasExpired") : t("rootIsUnreadable");
+
+export const repliesText = (c, root, count) =>
+  t("replyCount", { count: c.threads.at(root)?.isBounded ? bounded(count) : count });
 
 // What the line says, or nothing if there is no thread. Replies of the outbox count.
 export function threadLook(store, c, root) {
@@ -17,7 +20,7 @@ export function threadLook(store, c, root) {
   if (!count && !hasDraft) return undefined;
   return {
     root,
-    words: count ? t("replyCount", { count }) : "",
+    words: count ? repliesText(c, root, count) : "",
     writers: writers.map((id) => store.user(id)),
     when: replies > 0 && whenOf(lastAtMs),
     isFollowed: c.threads.follows(root),
@@ -42,10 +45,10 @@ function contentOf({ words, writers = [], when, isFollowed, hasDraft, unread, ca
       ? el("span", { class: "writers" }, ...writers.map((user) => avatar(user)))
       : icon("thread"),
     words && el("b", {}, words),
-    calls > 0 && badge("at", t("mentionCount", { count: calls }), icon("at")),
+    calls > 0 && badge("at", t("mentionCount", { count: bounded(calls) }), icon("at")),
     unread > 0 &&
       (isFollowed
-        ? badge("", t("unreadCount", { count: unread }), unread > 99 ? "99+" : String(unread))
+        ? badge("", t("unreadCount", { count: bounded(unread) }), bounded(unread))
         : el("em", {}, t("newTag"))),
     hasDraft && el("b", { class: "draft" }, t("draft")),
     when && el("time", {}, when),

@@ -1,5 +1,6 @@
 // Texts in the person's language, from words/LANGUAGE.json. A text may have {fields}, and forms for
 // each {count}. Texts that the first screen does not need are in the folders of words/.
+import { COUNTED } from "../data/entry.js";
 import { CodeMissing, ignoreExpected, markExpected } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
 import { pauseMs } from "../data/retries.js";
@@ -28,6 +29,9 @@ export function t(key, fields = {}) {
     typeof fields[name] === "number" ? numbers.format(fields[name]) : fields[name],
   );
 }
+
+// The text of a count that may have stopped at the server's bound.
+export const bounded = (count) => (count < COUNTED ? String(count) : `${COUNTED - 1}+`);
 
 export const listed = (names) => new Intl.ListFormat(language).format(names);
 

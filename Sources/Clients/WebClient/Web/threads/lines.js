@@ -2,7 +2,7 @@
 import { dayPart, freshPart } from "../chat/timeline.js";
 import { beginsRun, messagePart } from "../message/message.js";
 import { pendingPart } from "../message/pending.js";
-import { rootlessText } from "../message/thread.js";
+import { repliesText, rootlessText } from "../message/thread.js";
 import { button } from "../parts/controls.js";
 import { el } from "../parts/dom.js";
 import { t } from "../parts/words.js";
@@ -64,7 +64,7 @@ export function threadParts(store, c, replies, fresh) {
     ...(first?.message
       ? [dayPart(first), linePart(store, c, root, first)]
       : [notePart("root", first === undefined ? "…" : rootlessText(c, root))]),
-    notePart("count", count ? t("replyCount", { count }) : t("noReplies"), "tally-of-thread"),
+    notePart("count", count ? repliesText(c, root, count) : t("noReplies"), "tally-of-thread"),
     mayPage && moreBefore && morePart("earlier", t("showEarlier"), () => replies.extend(true)),
     ...shown.flatMap((entry, index) => [
       dayPart(entry, shown[index - 1] ?? (first?.message && first)),

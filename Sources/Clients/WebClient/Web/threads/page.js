@@ -5,9 +5,9 @@ import { listenToMessages } from "../message/gestures.js";
 import { button } from "../parts/controls.js";
 import { tell } from "../parts/dialog.js";
 import { $, arrange, el, hasKeyboard, icon, isLookedAt, refill, say } from "../parts/dom.js";
-import { t } from "../parts/words.js";
+import { bounded, t } from "../parts/words.js";
 import { threadParts } from "./lines.js";
-import { COUNTED, Replies } from "./replies.js";
+import { Replies } from "./replies.js";
 
 const END_PIXELS = 8;
 const READ_PIXELS = 60;
@@ -235,7 +235,7 @@ export class ThreadPage {
     }
     const { unread } = c.threads.countsIn(this.#root);
     this.#down.hidden = this.#isOpening || (this.#isAtEnd && !unread);
-    say(this.#count, unread && (unread < COUNTED ? String(unread) : "99+"));
+    say(this.#count, unread && bounded(unread));
   }
 
   #loadNear() {

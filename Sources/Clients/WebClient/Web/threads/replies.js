@@ -1,14 +1,11 @@
 // The replies of the open thread that are loaded: one stretch without a hole, which moves with the
 // reader and stays short however long the thread is. The history holds it as `aside`, so edits,
 // reactions and erasures reach it.
-import { indexOf } from "../data/entry.js";
+import { COUNTED, indexOf } from "../data/entry.js";
 import { messageOf } from "../data/failure.js";
 
 const PAGE = 40;
 const KEPT = 160;
-
-// The server counts no more unread replies of a thread.
-export const COUNTED = 100;
 
 export class Replies {
   root;
