@@ -234,4 +234,18 @@ struct SharedEventTests {
         #expect(made == 1)
         #expect(event.encoding(1) { "other" } == "other")
     }
+
+    @Test("A run has a frame for each mark, and listings and sign-outs have none")
+    func frames() {
+        let (user, room) = (UserID(high: 1, low: 1), ConversationID(high: 1, low: 1))
+        let mark = MarkView(user: user, delivered: 2, read: 1)
+        let rows: [(EventBody, [ServerFrame])] = [
+            (.listed(room, head: 1), []), (.deviceRevoked(DeviceID(high: 1, low: 1)), []),
+            (.frame(.done), [.done]), (.typingInGroup(room, user), [.typing(room, user)]),
+            (.marks(room, [mark, mark]), [.mark(room, mark), .mark(room, mark)]),
+        ]
+        for (body, frames) in rows {
+            #expect(body.frames == frames && SharedEvent(body).frameCount == frames.count)
+        }
+    }
 }
