@@ -5,7 +5,7 @@ import LSMTree
 /// A number of messages.
 struct Tally: StoredRow, PortableRecord {
     /// The most entries among which a member's own messages are looked for.
-    static let ownEntriesMax: UInt64 = 1_000
+    static let ownEntriesMax: UInt64 = 2_000
 
     var all: UInt64 = 0
     /// The hidden replies among them.

@@ -131,7 +131,7 @@ extension Unread {
             let roots = try view.seqs(
                 in: 0..<head.seq, keyed: { KeySchema.followed(conversation, user, $0) },
                 limit: limit + 1)
-            if roots.count <= Self.few { return (roots, true) }
+            if roots.count <= min(Self.few, limit) { return (roots, true) }
             if roots.count <= limit { followed = roots }
         }
         var active: [EntrySequence] = []

@@ -68,7 +68,7 @@ import Testing
     }
 
     @Test func aMarkFarBehindOwnMessages() throws {
-        try expectNoGrowth(from: 2_100) { world, size in
+        try expectNoGrowth(from: 4_100) { world, size in
             let seqs = try world.submit(size, in: group) { _ in (ben, .text()) }
             try world.write(by: ann, to: group)
             let middle = MarkChange.conversation(delivered: 0, read: seqs[size / 2 - 1])

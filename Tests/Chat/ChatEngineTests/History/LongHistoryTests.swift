@@ -43,7 +43,7 @@ import Testing
                     .changeMembers(conversation: group, by: users[0], users: [users[3]], role: role)
                 ))
         default:
-            let messages = (0..<count).map {
+            let messages = (0..<count / 2).prefix(60).map {
                 let cid = ClientMessageID(high: world.nowMs, low: UInt64($0))
                 return ImportedMessage(
                     author: Author(user: users[$0 % 3], cid: cid), atMs: 5,

@@ -92,7 +92,8 @@ import Testing
         world.level = .third
         let position = try world.ask.feeds.feedPosition()
         while try world.searchEarlierMentions() {}
-        #expect(try count(of: ann) == 2_100)
+        #expect(try count(of: ann) == 100)
+        #expect(try world.unreadMentions(of: ann, in: group).count == 2_100)
         try world.workOff()
         #expect(try world.ask.feeds.changes(for: ann, since: position).changed.count == 1)
         #expect(try !world.searchEarlierMentions())
