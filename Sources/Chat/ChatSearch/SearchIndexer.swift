@@ -95,6 +95,7 @@ package final class SearchIndexer: @unchecked Sendable {
         pace = SearchPace(scheduler: scheduler, touches: touches)
         batch = .init(applied: [LogIndex](repeating: 0, count: shards.all.count))
         let share = max(SearchLimits.tailShareMin, tailEventsMax / shards.dataShards.count)
+        let shareBytes = SearchLimits.tailBytesMax / shards.dataShards.count
         self.shards = shards.all.compactMap { shard in
             shards.slots(of: shard).map { slots in
                 var position = IndexedPosition(founder: shard)
@@ -106,7 +107,8 @@ package final class SearchIndexer: @unchecked Sendable {
                     shard, slots: slots, directory: "\(directory)/\(shard)",
                     files: fileSystem, position: position,
                     vacant: store.owners.vacant.filter { map.founder(of: $0) == shard }.sorted(),
-                    tailEventsMax: min(tailEventsMax, share))
+                    tailEventsMax: min(tailEventsMax, share),
+                    tailBytesMax: max(SearchLimits.tailShareBytesMin, shareBytes))
             }
         }
         box = InputBox(limit: SearchLimits.searchesMax, lane: lane)

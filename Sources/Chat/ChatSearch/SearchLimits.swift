@@ -17,6 +17,8 @@ package enum SearchLimits {
     static let stageEvents = 128
     /// Bytes of those changes.
     static let tailBytesMax = 8 << 20
+    /// The shards divide those bytes too, but each may hold this many.
+    static let tailShareBytesMin: Int = 2 << 20
     /// Rows that the indexer looks at in one turn.
     static let turnRows = 1_024
     /// Rows that it looks at before it answers one who asks; what is left is said to be missing.

@@ -35,7 +35,7 @@ final class SearchShard {
     /// Kept for reading after it has failed.
     private var store: SearchStore?
     private var life = IndexLife()
-    private var tail = SegmentBuilder(memoryMax: SearchLimits.tailBytesMax)
+    private var tail: SegmentBuilder
     /// The tree's rows up to here were touched.
     private(set) var taken: IndexedPosition
     /// The store's cursor is at least this, or the store is not what it was; nil: it was begun anew
@@ -59,6 +59,7 @@ final class SearchShard {
     private var staged: SearchStage?
     private var stagedEvents = 0
     private let tailEventsMax: Int
+    private let tailBytesMax: Int
     /// Dead documents are to leave the disk: those of the tail too, or those that died up to a
     /// generation of the store.
     private enum Purge {
@@ -77,13 +78,15 @@ final class SearchShard {
     ///   - tailEventsMax: changes that the tail holds before they are made durable.
     init(
         _ shard: GroupID, slots: ClosedRange<Slot>, directory: String, files: any FileSystem,
-        position: IndexedPosition, vacant: [GroupID], tailEventsMax: Int
+        position: IndexedPosition, vacant: [GroupID], tailEventsMax: Int,
+        tailBytesMax: Int = SearchLimits.tailBytesMax
     ) {
         self.shard = shard
         self.slots = slots
         self.directory = directory
         self.files = files
-        self.tailEventsMax = tailEventsMax
+        (self.tailEventsMax, self.tailBytesMax) = (tailEventsMax, tailBytesMax)
+        tail = SegmentBuilder(memoryMax: tailBytesMax)
         self.vacant = vacant
         taken = position
         committed = position
@@ -138,7 +141,7 @@ final class SearchShard {
     private func forgetStages() { (stage, staged, stagedEvents) = (nil, nil, 0) }
 
     private func emptyTail() {
-        tail = SegmentBuilder(memoryMax: SearchLimits.tailBytesMax)
+        tail = SegmentBuilder(memoryMax: tailBytesMax)
         forgetStages()
     }
 

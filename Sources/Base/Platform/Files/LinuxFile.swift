@@ -83,7 +83,8 @@ final class LinuxFile: File {
         guard let address, address != MAP_FAILED else {
             throw DiskError(.init(errno: errno), "mmap", path)
         }
-        return MappedBytes(UnsafeRawBufferPointer(start: address, count: count)) { bytes in
+        let mapped = UnsafeRawBufferPointer(start: address, count: count)
+        return MappedBytes(mapped, isFile: true) { bytes in
             munmap(UnsafeMutableRawPointer(mutating: bytes.baseAddress), bytes.count)
         }
     }

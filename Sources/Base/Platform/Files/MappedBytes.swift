@@ -1,3 +1,5 @@
+import Glibc
+
 /// The bytes of a whole file at one address, until the last who holds them lets go.
 ///
 /// Of a real file they are the kernel's page cache: no memory of the process, read from the disk
@@ -8,18 +10,26 @@
 package final class MappedBytes: @unchecked Sendable {
     /// The bytes, for as long as this is held.
     package let bytes: UnsafeRawBufferPointer
+    private let isFile: Bool
     private let release: @Sendable (UnsafeRawBufferPointer) -> Void
 
-    /// Bytes that `release` frees in the end.
+    /// Bytes that `release` frees in the end. `isFile` is true for a shared mapping of a file.
     package init(
-        _ bytes: UnsafeRawBufferPointer,
+        _ bytes: UnsafeRawBufferPointer, isFile: Bool = false,
         release: @escaping @Sendable (UnsafeRawBufferPointer) -> Void
     ) {
-        self.bytes = bytes
+        (self.bytes, self.isFile) = (bytes, isFile)
         self.release = release
     }
 
     deinit { release(bytes) }
+
+    /// Takes the pages that were touched out of the process's resident memory. They stay in the
+    /// page cache, and return when they are touched again.
+    package func dropPages() {
+        guard isFile, let start = bytes.baseAddress else { return }
+        madvise(UnsafeMutableRawPointer(mutating: start), bytes.count, MADV_DONTNEED)
+    }
 }
 
 extension File {

@@ -23,6 +23,9 @@ package struct SegmentMerger {
 
     /// The new number of a document that is not in the result.
     static let gone = UInt32.max
+    /// After so many bytes the inputs leave resident memory, which would otherwise grow by the size
+    /// of the merge.
+    private static let stretchBytes: UInt64 = 2 << 20
     private let inputs: [Input]
     /// New numbers of the documents of each input.
     private var numbers: [[UInt32]]
@@ -44,7 +47,7 @@ package struct SegmentMerger {
     /// The same, with the new number of each document of each input.
     static func mergeNumbered(
         _ inputs: [Input], to file: any File, fileID: UInt64, tokens: TokenVersion,
-        pause: @escaping () -> Void
+        spill: DictionarySpill? = nil, pause: @escaping () -> Void
     ) throws(SearchError) -> (summary: SegmentSummary, numbers: [[UInt32]])? {
         guard inputs.contains(where: { $0.dead.count < $0.reader.documentCount }) else {
             return nil
@@ -53,7 +56,7 @@ package struct SegmentMerger {
         let senders = merger.mergedSenders()
         var writer = SegmentWriter(
             file: file, fileID: fileID, tokens: tokens, timeUnit: merger.timeUnit(),
-            senders: senders, pause: pause)
+            senders: senders, spill: spill, pause: pause)
         try merger.writeDocuments(senders, to: &writer)
         try writer.finishDocuments()
         try merger.writeTerms(to: &writer)
@@ -137,7 +140,12 @@ package struct SegmentMerger {
         for index in iterators.indices { isLive.append(try iterators[index].advance()) }
         var postings = PostingsMerger(inputs.map(\.reader), numbers: numbers)
         var (sharers, term) = ([Int](), [UInt8]())
+        var stretchEnd = Self.stretchBytes
         while true {
+            if writer.byteCount >= stretchEnd {
+                stretchEnd = writer.byteCount + Self.stretchBytes
+                for input in inputs { input.reader.mapped.dropPages() }
+            }
             sharers.removeAll(keepingCapacity: true)
             for index in iterators.indices where isLive[index] {
                 guard let first = sharers.first else {

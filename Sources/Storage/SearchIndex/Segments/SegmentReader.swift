@@ -22,7 +22,7 @@ package final class SegmentReader: @unchecked Sendable {
     let documentCount: Int
     let conversationCount: Int
     let senderCount: Int
-    private let mapped: MappedBytes
+    let mapped: MappedBytes
     private let memory: UnsafeRawPointer
     private let sections: [UnsafeRawBufferPointer]
     let documentRuns: UnsafeRawPointer

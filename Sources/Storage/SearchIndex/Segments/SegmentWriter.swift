@@ -3,8 +3,8 @@ internal import Platform
 
 /// Writes a segment: all documents in order, then all terms in order, each with its postings.
 ///
-/// Holds the lengths of the documents, the dictionary, one list and one piece; everything else
-/// goes to the file as it comes.
+/// Holds the lengths of the documents, the dictionary or its end (``DictionarySpill``), one list
+/// and one piece; everything else goes to the file as it comes.
 struct SegmentWriter {
     /// Documents and postings between two pauses.
     private static let stepItems: Int = 256
@@ -22,7 +22,10 @@ struct SegmentWriter {
     private var lengths: [UInt8] = []
     private var terms: UInt32 = 0
     private var dictionary: [UInt8] = []
+    private let spill: DictionarySpill?
     private var termEntries = ByteWriter()
+    /// Bytes of the segment up to the newest block of the dictionary.
+    private(set) var byteCount: UInt64 = 0
     private var lastTerm: [UInt8] = []
     private var postingsStart: UInt64 = 0
     private var conversations = ConversationSummary.any
@@ -31,9 +34,9 @@ struct SegmentWriter {
     /// The writer calls `pause` often, so that the work can give way.
     init(
         file: any File, fileID: UInt64, tokens: TokenVersion, timeUnit: UInt64,
-        senders: [SearchID], pause: @escaping () -> Void = {}
+        senders: [SearchID], spill: DictionarySpill? = nil, pause: @escaping () -> Void = {}
     ) {
-        self.pause = pause
+        (self.spill, self.pause) = (spill, pause)
         self.fileID = fileID
         self.timeUnit = timeUnit
         self.tokens = tokens
@@ -118,9 +121,14 @@ struct SegmentWriter {
         let list = postings.finish()
         var shared = 0
         if Int(terms) % SegmentFormat.dictionaryTerms == 0 {
-            guard let start = UInt32(exactly: dictionary.count) else {
+            if dictionary.count >= DictionarySpill.pieceBytes, let spill {
+                try spill.append(dictionary)
+                dictionary.removeAll(keepingCapacity: true)
+            }
+            guard let start = UInt32(exactly: (spill?.count ?? 0) + dictionary.count) else {
                 throw .tooLarge(what: "bytes of the dictionary", max: UInt64(UInt32.max))
             }
+            byteCount = output.count + UInt64(start)
             termEntries.write(fixed: start)
             termEntries.write(fixed: output.count - postingsStart)
         } else {
@@ -145,6 +153,7 @@ struct SegmentWriter {
     /// Makes the segment durable; its name in the directory is the caller's to make durable.
     mutating func finish() throws(SearchError) -> SegmentSummary {
         ends.append(output.count)
+        try spill?.copy(to: &output)
         for section in [dictionary, termEntries.bytes] {
             try output.append(section)
             ends.append(output.count)

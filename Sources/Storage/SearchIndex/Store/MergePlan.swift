@@ -54,11 +54,12 @@ package struct MergePlan: Sendable {
             pause()
         }
         let (fileID, tokens) = (fileID, place.tokens)
+        let spill = DictionarySpill(place.files, beside: place.path(SegmentFormat.name(fileID)))
         let merged = try SegmentFileWriter(place: place).write(fileID) {
             (file) throws(SearchError) in
             try SegmentMerger.mergeNumbered(
                 opened, to: CancellableFile(file, isCancelled), fileID: fileID, tokens: tokens,
-                pause: pause)
+                spill: spill, pause: pause)
         }
         return MergedSegment(
             inputs: inputs, generation: generation, summary: merged?.summary,
