@@ -3,7 +3,7 @@ import ChatModel
 /// The requests that a client sent behind its `auth`, while the node checks the proof.
 struct EarlyRequests {
     private var requests: [(body: ClientFrameBody, id: String?)] = []
-    private var bytes = 0
+    private(set) var bytes = 0
 
     /// Adds a request, unless all of them would then take more than `bytesMax`.
     mutating func hold(_ body: ClientFrameBody, id: String?, bytesMax: Int) -> Bool {

@@ -13,6 +13,8 @@ package struct SessionMoment: Equatable, Sendable {
     package var progressMs: Milliseconds
     /// With a frame of marks: the end of their ``MarkWindow``. Without one they wait by themselves.
     package var marksDueMs: Milliseconds?
+    /// The socket is to get nothing that can wait: it has a backlog, and memory is short.
+    package var isSqueezed: Bool = false
 
     package init(
         nowMs: Milliseconds, wallMs: Milliseconds, unsentBytes: Int, progressMs: Milliseconds

@@ -134,9 +134,7 @@ extension SessionMachine {
                 waitingReads.insert(again, at: 0)
                 return
             }
-            send(
-                .results(results), id: id,
-                bytes: results.hits.reduce(WireSize.small) { $0 + WireSize.of($1) })
+            send(.results(results), id: id, bytes: results.estimatedBytes)
         case .failure(let error): send(.error(error), id: id)
         default: refuse(id, .internal, "the node's answer does not fit the request")
         }

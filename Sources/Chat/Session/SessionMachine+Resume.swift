@@ -27,6 +27,7 @@ struct ResumeState {
 
     /// Listed by the node, not sent yet.
     var views: [ChangedView] = []
+    var viewBytes: Int = 0
     var nextView = 0
     /// A part of the list is still to be sent. An empty one may have to say that it is the last.
     var hasPart = false
@@ -61,6 +62,8 @@ struct ResumeState {
             haveOrder = []
         }
     }
+
+    var heldBytes: Int { early.bytes + (views.isEmpty ? 0 : viewBytes) }
 
     func have(_ conversation: ConversationID) -> EntrySequence? { have[conversation] }
 
@@ -98,7 +101,7 @@ extension SessionMachine {
             hasMissed = true
         }
         state.isAsking = false
-        state.views = changes.changed
+        (state.views, state.viewBytes) = (changes.changed, WireSize.of(answer))
         (state.nextView, state.hasPart) = (0, true)
         (state.last, state.isLastList) = (changes.last, changes.isComplete)
         state.position = state.position ?? changes.position

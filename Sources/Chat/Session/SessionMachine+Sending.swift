@@ -4,10 +4,14 @@ import FanOut
 /// What leaves the session, and how much of it the socket bears.
 extension SessionMachine {
     /// True above the mark where frames without lasting worth are dropped.
-    var dropsEphemeral: Bool { unsentEstimate > facts.limits.ephemeralBacklogBytes }
+    var dropsEphemeral: Bool {
+        unsentEstimate > facts.limits.ephemeralBacklogBytes || moment.isSqueezed
+    }
 
     /// True above the mark where a conversation's entries become one gap.
-    var isCollapsing: Bool { unsentEstimate > facts.limits.collapseBacklogBytes }
+    var isCollapsing: Bool {
+        unsentEstimate > facts.limits.collapseBacklogBytes || moment.isSqueezed
+    }
 
     /// True when the reader is too slow to be kept.
     var isStalled: Bool {
@@ -67,7 +71,7 @@ extension SessionMachine {
 
     /// Forgets everything; only the actions already collected remain.
     mutating func end() {
-        stage = .closed
+        (stage, heldBytes) = (.closed, 0)
         asked = [:]
         submissions = [:]
         streams.removeAll()

@@ -77,6 +77,8 @@ package struct SessionMachine {
     /// When ``tick(at:)`` must be called at the latest, by the clock of ``SessionMoment/nowMs``;
     /// nil after the end.
     package private(set) var deadlineMs: Milliseconds?
+    /// About the bytes of the requests and lists that a sign-in keeps until there is room.
+    package internal(set) var heldBytes: Int = 0
     var openedMs: Milliseconds = 0
     var heardMs: Milliseconds = 0
     var presenceMs: Milliseconds = 0
@@ -288,7 +290,10 @@ package struct SessionMachine {
     }
 
     private mutating func makeProgress() {
-        if stage == .resuming { pumpResume() }
+        if stage != .live {
+            pumpResume()
+            heldBytes = resume?.heldBytes ?? 0
+        }
         if !waitingReads.isEmpty { pumpReads() }
     }
 

@@ -24,13 +24,19 @@ package enum WireSize {
 
     static func of(request: ClientFrameBody) -> Int {
         switch request {
-        case .message(let message): 2 * small + (message.change.content?.estimatedBytes ?? 0)
+        case .message(let message): of(change: .message(message))
         case .mark(let marks): small + marks.count * 96
         case .search(let query): 2 * small + query.text.utf8.count + (query.cursor?.utf8.count ?? 0)
         case .watch(let conversations, let users), .unwatch(let conversations, let users):
             small + (conversations.count + users.count) * 40
         case .auth, .typing, .pull, .activity, .ping: small
         }
+    }
+
+    /// The estimate for a change.
+    package static func of(change: ChangeRequest) -> Int {
+        guard case .message(let message) = change else { return 2 * small }
+        return 2 * small + (message.change.content?.estimatedBytes ?? 0)
     }
 
     /// The estimate for an event.
@@ -48,15 +54,33 @@ package enum WireSize {
     package static func of(_ answer: SessionAnswer) -> Int {
         switch answer {
         case .changes(let changes): changes.changed.reduce(small) { $0 + of($1) }
-        case .page(let page): page.entries.reduce(small) { $0 + of($1) }
-        case .results(let results): results.hits.reduce(small) { $0 + of($1) }
+        case .page(let page): page.estimatedBytes
+        case .results(let results): results.estimatedBytes
         case .presence(let views): small + views.count * 48
         default: small
         }
     }
 }
 
-extension SearchView {
+/// An answer that can hold many messages, and so counts in ``BacklogBudget/answers``.
+package protocol LongAnswer {
+    /// See ``WireSize``.
+    var estimatedBytes: Int { get }
+}
+
+extension ListView: LongAnswer where Element: LongAnswer {
+    package var estimatedBytes: Int { items.reduce(WireSize.small) { $0 + $1.estimatedBytes } }
+}
+
+extension InboxItem: LongAnswer {}
+
+extension ConversationView: LongAnswer {
+    package var estimatedBytes: Int { WireSize.of(state) + members.count * WireSize.small }
+}
+
+extension SearchView: LongAnswer {
+    package var estimatedBytes: Int { hits.reduce(WireSize.small) { $0 + WireSize.of($1) } }
+
     /// How many hits, from the first, have estimates that stay within `bytes`; at least one.
     func hitsFitting(bytes: Int) -> Int {
         var total = WireSize.small
@@ -68,7 +92,9 @@ extension SearchView {
     }
 }
 
-extension PageView {
+extension PageView: LongAnswer {
+    package var estimatedBytes: Int { entries.reduce(WireSize.small) { $0 + WireSize.of($1) } }
+
     /// The page, cut so that its estimate stays within `bytes`; at least one entry stays. What is
     /// cut lies at the far end of the direction asked for, so the client goes on from there.
     package func cut(toBytes bytes: Int, anchor: PageAnchor) -> PageView {

@@ -272,22 +272,21 @@ package final class ShardStore: Sendable {
     package func submit(
         _ command: [UInt8], to shard: ShardID, waiter: any CommandWaiter
     ) -> Bool {
-        submit(Proposal(shard: shard, command: command, waiter: waiter))
+        submit(Proposal(shard: shard, command: command, waiter: waiter, meters: meters))
     }
 
     /// The same for whichever shard owns a slot when the command is applied.
     package func submit(_ command: [UInt8], for slot: Slot, waiter: any CommandWaiter)
         -> Bool
     {
-        submit(Proposal(shard: ShardMap.meta, slot: slot, command: command, waiter: waiter))
+        submit(
+            Proposal(
+                shard: ShardMap.meta, slot: slot, command: command, waiter: waiter, meters: meters))
     }
 
     private func submit(_ proposal: Proposal) -> Bool {
-        let bytes = proposal.command.count
-        guard meters.admits(), meters.takesCommand(bytes: bytes) else { return false }
-        if consensusBox.put(.proposal(proposal), canWait: true) { return true }
-        meters.tookCommands(bytes: bytes)
-        return false
+        meters.admits() && meters.commandBytes <= StoreLimits.commandBytesMax
+            && consensusBox.put(.proposal(proposal), canWait: true)
     }
 
     /// Calls `done` once the rows here hold everything that was acknowledged anywhere before, in

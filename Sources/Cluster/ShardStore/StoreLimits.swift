@@ -6,7 +6,7 @@ package import ClusterModel
 package enum StoreLimits {
     /// Commands that wait for the consensus lane.
     static let commandsMax = 32_768
-    /// Bytes of those commands.
+    /// Bytes of commands that are given in and not yet applied.
     static let commandBytesMax = 64 << 20
     /// Bytes of commands in one log entry.
     package static let entryBytesMax = 512 << 10

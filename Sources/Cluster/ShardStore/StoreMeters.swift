@@ -15,9 +15,9 @@ package final class StoreMeters: Sendable {
     private let turnMicrosecondsMax = Atomic<UInt64>(0)
     private let dropped = Atomic<UInt64>(0)
     private let refused = Atomic<UInt64>(0)
-    /// Bytes of commands that wait for the consensus lane.
     private let waitingBytes = Atomic<Int>(0)
-    /// Bytes of frames of other nodes that wait for it.
+    private let tablesAreBehind: Atomic<Bool> = Atomic(false)
+    /// Bytes of frames of other nodes that wait for the consensus lane.
     private let waitingPeerBytes = Atomic<Int>(0)
     /// How many of 1,024 new commands are refused, since writes come faster than tables.
     private let refusedShare = Atomic<UInt32>(0)
@@ -43,6 +43,10 @@ package final class StoreMeters: Sendable {
     package var peerFramesDropped: UInt64 { dropped.load(ordering: .relaxed) }
     /// Commands refused since the start because writes came faster than tables.
     package var refusals: UInt64 { refused.load(ordering: .relaxed) }
+    /// Bytes of the commands that were given in here and are not yet applied.
+    package var commandBytes: Int { waitingBytes.load(ordering: .relaxed) }
+    /// True while the service should hold back those who write most, so that nobody is refused.
+    package var areTablesBehind: Bool { tablesAreBehind.load(ordering: .relaxed) }
 
     /// Whether one more command is taken, as far as the tables go.
     func admits() -> Bool {
@@ -54,19 +58,12 @@ package final class StoreMeters: Sendable {
         return false
     }
 
-    func note(pressure: Double) {
+    func note(pressure: Double, areTablesBehind: Bool) {
+        tablesAreBehind.store(areTablesBehind, ordering: .relaxed)
         refusedShare.store(UInt32(min(1, max(0, pressure)) * 1_024), ordering: .relaxed)
     }
 
-    /// Whether a command may wait for the consensus lane; its bytes are counted then.
-    func takesCommand(bytes: Int) -> Bool {
-        let waiting = waitingBytes.add(bytes, ordering: .relaxed).newValue
-        if waiting <= StoreLimits.commandBytesMax { return true }
-        tookCommands(bytes: bytes)
-        return false
-    }
-
-    func tookCommands(bytes: Int) { waitingBytes.subtract(bytes, ordering: .relaxed) }
+    func count(commandBytes: Int) { waitingBytes.add(commandBytes, ordering: .relaxed) }
 
     /// Whether a frame of another node may wait; when too many bytes do it counts as dropped.
     func takesPeerFrame(bytes: Int) -> Bool {

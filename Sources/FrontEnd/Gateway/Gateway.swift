@@ -51,7 +51,7 @@ package final class Gateway: Sendable {
                     RelayDesk(node: node.sockets, host: host, audit: audit)),
                 loops: SocketLoops(
                     group, node: node.sockets, host: host, configuration: configuration,
-                    audit: audit),
+                    audit: audit, backlogs: backlogs(node.budget)),
                 host: host, publicURL: node.sockets.facts.publicURL,
                 downloads: DownloadDesk(node.downloads, limits: configuration.linkCache),
                 nodeURLs: nodeURLs))
@@ -60,13 +60,23 @@ package final class Gateway: Sendable {
     /// From now on this is a relay's front end: sockets ask `node`, and requests go to `forwarder`.
     package func open(
         relayTo node: any SocketPort, _ forwarder: any Forwarder, _ host: any EdgeHost,
-        publicURL: String?
+        publicURL: String?, budget: BacklogBudget
     ) {
         let audit = Audit(logger: logger, clock: host.wallMilliseconds)
         let loops = SocketLoops(
-            group, node: node, host: host, configuration: configuration, audit: audit)
+            group, node: node, host: host, configuration: configuration, audit: audit,
+            backlogs: backlogs(budget))
         reception.open(
             Reception.House(.relay(forwarder), loops: loops, host: host, publicURL: publicURL))
+    }
+
+    private func backlogs(_ budget: BacklogBudget) -> ConnectionBacklogs {
+        ConnectionBacklogs(budget, shortage: reception.memoryShortage)
+    }
+
+    /// The limits that have turned clients away lately, each with its remedy.
+    package var warnings: [String] {
+        [reception.roomShortage, reception.memoryShortage].compactMap(\.warning)
     }
 
     /// Sends the clients of all WebSockets elsewhere if the host is not ready. The gateway does not
@@ -103,7 +113,7 @@ package final class Gateway: Sendable {
                 backlog: configuration.backlog,
                 // Behind this even refusals wait in the kernel's queue.
                 availableConnectionsDelegate: MaximumAvailableConnections(
-                    configuration.connectionsMax + configuration.refusalsMax, logger: logger)),
+                    configuration.connectionsMax + configuration.spareConnections, logger: logger)),
             onServerRunning: { channel in
                 // NIO takes four connections a turn by default, too few for a storm of returns.
                 try? await channel.setOption(
@@ -154,6 +164,8 @@ package final class Gateway: Sendable {
         var figures = GatewayFigures()
         for loop in reception.house?.loops.all ?? [] { figures.add(loop.figures) }
         (figures.connectionsRefused, figures.requestsRefused) = reception.crowd.refusals
+        figures.connectionsWithoutRoom = reception.roomShortage.count
+        figures.connectionsWithoutMemory = reception.memoryShortage.count
         return figures
     }
 }
@@ -176,6 +188,10 @@ package struct GatewayFigures: Equatable, Sendable {
     package var connectionsRefused: UInt64 = 0
     /// Requests refused since there were too many of their network.
     package var requestsRefused: UInt64 = 0
+    /// Connections refused since all were in use.
+    package var connectionsWithoutRoom: UInt64 = 0
+    /// Connections closed since too much waited in all of them.
+    package var connectionsWithoutMemory: UInt64 = 0
 
     mutating func add(_ other: Self) {
         sockets += other.sockets

@@ -31,8 +31,13 @@ package struct GatewayConfiguration: Sendable {
     /// Open connections of all kinds, half of them at most from one network; further ones are told
     /// that there is no room.
     package var connectionsMax = 50_000
-    /// Connections beyond these that are being told so; further ones wait in the kernel's queue.
-    package let refusalsMax = 32
+    /// How the operator makes room for more, as a sentence.
+    package var connectionsRemedy: String = "Add a node or a relay."
+    /// Connections beyond these, which serve one request of a probe or an operator, and refuse all
+    /// others. Further ones wait in the kernel's queue.
+    package let spareConnections: Int = 32
+    /// How the operator gives connections more memory, as a sentence.
+    package var memoryRemedy: String = "Raise the setting \"memory\", or add a node or a relay."
     /// Connections that the kernel queues.
     package var backlog = 4_096
     /// Connections taken from that queue in one turn of the event loop.
@@ -53,8 +58,6 @@ package struct GatewayConfiguration: Sendable {
     package var idleTimeout = TimeAmount.seconds(75)
     /// A connection whose client takes nothing of its answers.
     package var stallTimeout = TimeAmount.seconds(15)
-    /// Bytes of answers that may wait for all HTTP clients together.
-    package var waitingBytesMax = 128 << 20
     /// The mean delay of a refusal for asking too much: it slows down clients that ignore it.
     package var refusalPause = TimeAmount.seconds(1)
     /// What a graceful stop waits for before it cuts connections off.
@@ -73,6 +76,9 @@ package struct GatewayConfiguration: Sendable {
     package let socketReceiveBytes: Int = 16 << 10
     /// Bytes of frames that may wait for their turn before no more are read.
     package let socketBacklogBytes = 16 << 10
+    /// Bytes of a socket's changes that may wait for the node before no more frames are read: in
+    /// general, and while changes are short of memory.
+    package let socketChangeBytes: (usual: Int, tight: Int) = (512 << 10, 4 << 10)
     /// So long at most nothing is read from a socket whose user has asked for too much.
     package var restMsMax: Milliseconds = 1_000
     /// Events that wait for one event loop; more are dropped, and sessions reconcile.
@@ -85,5 +91,14 @@ package struct GatewayConfiguration: Sendable {
     package init(host: String, port: Int) {
         self.host = host
         self.port = port
+    }
+
+    /// Lowers ``connectionsMax`` to what the limit of open files leaves.
+    package mutating func fitOpenFiles(connections: Int) {
+        guard connections < connectionsMax else { return }
+        connectionsMax = connections
+        connectionsRemedy =
+            "Raise the hard limit of open files, with LimitNOFILE= in a systemd unit or with "
+            + "'ulimit -Hn', and restart."
     }
 }

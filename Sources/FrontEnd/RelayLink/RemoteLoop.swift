@@ -111,28 +111,21 @@ package final class RemoteLoop: DeliveryLoop, LinkEnd {
         do {
             let question = try frame.body.question(of: identity, node.facts.limits)
             node.ask(question, from: endpoint(frame.socket)) { [self] in
-                reply(prepare($0, to: question, of: identity))
+                note($0, to: question, of: identity)
+                reply($0)
             }
         } catch {
             reply(.failure(error))
         }
     }
 
-    /// All users of a relay share its link. So a page is cut to what a session would send of it,
-    /// and long answers count as their asker's work.
-    private func prepare(
+    /// All users of a relay share its link, so long answers count as their asker's work.
+    private func note(
         _ answer: SessionAnswer, to question: SessionQuestion, of identity: Identity?
-    ) -> SessionAnswer {
-        guard let identity else { return answer }
-        var answer = answer
-        switch (question, answer) {
-        case (.submit(let change, _), _): witness(change, identity, answer)
-        case (.page(_, let anchor, _, _), .page(let page)):
-            answer = .page(page.cut(toBytes: SessionLimits().tailBytes, anchor: anchor))
-        default: break
-        }
+    ) {
+        guard let identity else { return }
+        if case .submit(let change, _) = question { witness(change, identity, answer) }
         node.charge(identity.user, microseconds: WireSize.of(answer) / 32)
-        return answer
     }
 
     private func endpoint(_ socket: UInt64) -> SessionEndpoint {

@@ -7,6 +7,9 @@ package protocol RoutedRequest: ServedRequest {
     /// That of `Authorization: Bearer TOKEN`.
     var token: String? { get }
 
+    /// Counts the answers that wait to be encoded.
+    var answers: BacklogBudget.Share { get }
+
     /// Who asks, as ``Call/asker`` has it. Throws if they lack the right.
     ///
     /// - Parameter confirmsKey: for operators, first learn of any new key of the cluster.

@@ -33,7 +33,21 @@ package struct Routes: Sendable {
         _ handler: @escaping Handler<Input, Output>
     ) {
         handlers[Self.key(endpoint.operation)] = Typed(handler: handler)
-        onAsync(endpoint, reading: barrier) { call in try await answer { handler(call, $0) } }
+        let isLong = Output.self is any LongAnswer.Type
+        onAsync(endpoint, reading: barrier) { call in
+            guard isLong, let share = call.request?.answers else {
+                return try await answer { handler(call, $0) }
+            }
+            let (output, bytes): (Output, Int) = try await answer { done in
+                handler(call) { result in
+                    let bytes = (try? result.get() as? any LongAnswer)?.estimatedBytes ?? 0
+                    share.add(bytes)
+                    done(result.map { ($0, bytes) })
+                }
+            }
+            share.remove(bytes)
+            return output
+        }
     }
 
     /// Registers a handler that only HTTP requests reach.

@@ -262,6 +262,7 @@ package final class ChatNode: Sendable {
         meters.isStopping.store(true, ordering: .relaxed)
         shards.live.runCompletion { [flow] in flow.stop() }
         lanes.timer.stop()
+        changes.stop()
         lanes.disk.stop()
         feeds.stop()
         pushes.stop()

@@ -20,6 +20,7 @@ final class NodeBuilder {
     private let seams: NodeSeams
     private let storage: NodeStorage
     private let meters: NodeMeters
+    private let budget: BacklogBudget
     let lanes: NodeLanes
 
     init(
@@ -30,7 +31,8 @@ final class NodeBuilder {
         self.seams = seams
         self.storage = storage
         self.meters = meters
-        lanes = NodeLanes(configuration, seams.scheduler)
+        budget = BacklogBudget(memoryBytes: configuration.memoryBudget)
+        lanes = NodeLanes(configuration, seams.scheduler, budget: budget)
     }
 
     private var store: ShardStore { storage.store }
@@ -91,6 +93,8 @@ final class NodeBuilder {
 
     lazy var changes = Changes(
         shards: shards, quotas: quotas,
+        throttle: WriteThrottle(
+            budget: budget, store: store.meters, clock: seams.clock, timer: lanes.timer),
         lookUp: ChangeLookUp(
             names: names, attachments: attachments, limits: limits, random: random),
         attachments: attachments, names: names)
@@ -213,7 +217,7 @@ final class NodeBuilder {
             rules: rules, links: signer, signIns: signIns, changes: changes,
             conversations: conversations, searches: searches, live: live, work: quotas.work),
         authenticator: signIns, uploads: uploads, downloads: downloads,
-        exports: Exports(shards: shards, media: media))
+        exports: Exports(shards: shards, media: media), budget: budget)
 
     /// All that answer HTTP calls.
     private var features: [any Feature] {

@@ -231,8 +231,7 @@ package struct MagpieServer: Sendable {
         _ bots: BotWiring
     ) throws(ConfigurationError) -> GatewayConfiguration {
         var gateway = try listener.gatewayConfiguration(certificate)
-        gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
-        gateway.waitingBytesMax = (configuration.memoryMegabytes << 20) / 4
+        gateway.fitOpenFiles(connections: opener.connectionsMax)
         gateway.staticFiles = WebFiles.files
         gateway.clusterFiles = { WebFiles.files(naming: $0) }
         gateway.jitsiURL = configuration.jitsiURL

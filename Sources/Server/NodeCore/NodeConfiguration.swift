@@ -32,7 +32,7 @@ package struct NodeConfiguration: Sendable {
     package var isOpenOnlyLocally: Bool = false
     /// See ``NodeSettings/values``.
     package var sharedSettings: [String: [String]] = [:]
-    /// Bytes for memtables and caches together.
+    /// Bytes for memtables, caches and the `BacklogBudget` together.
     package var memoryBudget = 512 << 20
     /// Bytes of disk that it may take; nil: as many as the volume has.
     package var diskBudget: UInt64?
@@ -76,7 +76,7 @@ package struct NodeConfiguration: Sendable {
 
     package var openFiles: OpenFileShares { OpenFileShares(of: openFilesMax) }
 
-    /// A memtable takes 4 GiB at most, and more than twice this before writes wait.
+    /// The size of one memtable. Writers are slowed down while all together hold twice as much.
     package var memtableBytes: Int { min(memoryBudget / 8, 512 << 20) }
 
     /// Half of the budget, less the 64 MiB that merges, indexing and the allocator need beside

@@ -1,6 +1,7 @@
 import ChatModel
 import ChatSearch
 package import Platform
+package import Session
 
 /// The lanes of a node, beside those of its store, its search index and its media workers.
 package final class NodeLanes: Sendable {
@@ -27,7 +28,9 @@ package final class NodeLanes: Sendable {
     /// Runs the long reads of retention and backups.
     let upkeep: LanePool
 
-    package init(_ configuration: NodeConfiguration, _ scheduler: any Scheduler) {
+    package init(
+        _ configuration: NodeConfiguration, _ scheduler: any Scheduler, budget: BacklogBudget
+    ) {
         let pools = configuration.pools
         live = configuration.pools.hasLiveLane ? scheduler.lane("live") : nil
         feeds = scheduler.lane("feeds")
@@ -36,7 +39,8 @@ package final class NodeLanes: Sendable {
         disk = scheduler.lane("disk")
         readers = FairLanes(
             name: "read", count: pools.reads, limit: NodeLimits.questionsMax,
-            isSerial: configuration.limits.isRateLimited, scheduler: scheduler)
+            isSerial: configuration.limits.isRateLimited, answers: budget.answers,
+            scheduler: scheduler)
         // A job that waits long comes after apply, and is of no use.
         prefetchers = LanePool(
             name: "prefetch", count: pools.prefetches, limit: 8 * pools.prefetches,
@@ -54,7 +58,8 @@ package final class NodeLanes: Sendable {
             scheduler: scheduler)
         searchers = FairLanes(
             name: "search-read", count: pools.searches, limit: SearchLimits.searchesMax,
-            isSerial: configuration.limits.isRateLimited, scheduler: scheduler)
+            isSerial: configuration.limits.isRateLimited, answers: budget.answers,
+            scheduler: scheduler)
         upkeep = LanePool(name: "upkeep", count: 1, limit: 256, scheduler: scheduler)
     }
 

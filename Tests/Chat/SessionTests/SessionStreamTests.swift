@@ -251,6 +251,17 @@ final class SessionStreamTests {
         #expect(socket.takeFrames() == [.entry(Make.entry(1, 301))])
     }
 
+    @Test("While memory is short, a small backlog already holds back entries and pages")
+    func squeezed() {
+        (socket.moment.unsentBytes, socket.moment.isSqueezed) = (100, true)
+        socket.hear(.entry(Make.entry(1, 5)))
+        socket.say(.pull(one, .newest, limit: nil), id: "p")
+        #expect(socket.frames.isEmpty && socket.asked.isEmpty)
+        socket.moment.isSqueezed = false
+        socket.pass(100)
+        #expect(socket.takeFrames() == [.gap(one, head: 5)] && socket.asked.count == 1)
+    }
+
     @Test("A slow reader's own answers still come, behind the gap")
     func slowSender() {
         socket.say(Make.send(1, 1), id: "s")

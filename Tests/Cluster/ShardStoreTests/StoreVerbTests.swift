@@ -162,14 +162,14 @@ import Testing
             }
             seen.append(store.pressure)
         }
-        #expect(seen.first == 0 && seen.last == 1 && store.isBehind)
+        #expect(seen.first == 0 && seen.last == 1 && store.areTablesBehind)
         #expect(seen == seen.sorted())
         #expect(seen.filter { $0 > 0 && $0 < 1 }.count > 5)
         #expect(
             StoreFiles.slope(3, from: 1, to: 2) == 1 && StoreFiles.slope(0, from: 1, to: 2) == 0)
         store.cut()
         scheduler.runUntilIdle()
-        #expect(store.pressure == 0)
+        #expect(store.pressure == 0 && !store.areTablesBehind)
         store.close()
     }
 }

@@ -29,16 +29,20 @@ final class FakeNode: SocketPort, Authenticator, UploadsPort, DownloadPort, Expo
         var inputs: [String] = []
         /// How long users are to rest.
         var rests: [UserID: Milliseconds] = [:]
+        /// If set, changes from sockets get no answer, and gather here.
+        var unanswered: [@Sendable (SessionAnswer) -> Void]?
     }
 
     let facts: NodeFacts
     let state = Mutex(State())
+    let budget: BacklogBudget
     let links: any MediaLinks = FakeLinks()
 
     init(
         publicURL: String? = nil, rules: PeopleRules = PeopleRules(),
-        change: (inout Limits) -> Void = { _ in }
+        budgetBytes: Int = 256 << 20, change: (inout Limits) -> Void = { _ in }
     ) {
+        budget = BacklogBudget(bytes: budgetBytes)
         var limits = Limits()
         change(&limits)
         facts = NodeFacts(
@@ -48,7 +52,8 @@ final class FakeNode: SocketPort, Authenticator, UploadsPort, DownloadPort, Expo
     /// Something of what the node saw.
     var ports: NodePorts {
         NodePorts(
-            sockets: self, authenticator: self, uploads: self, downloads: self, exports: self)
+            sockets: self, authenticator: self, uploads: self, downloads: self, exports: self,
+            budget: budget)
     }
 
     func seen<Value: Sendable>(_ what: (State) -> Value) -> Value {
@@ -205,6 +210,7 @@ final class FakeNode: SocketPort, Authenticator, UploadsPort, DownloadPort, Expo
         case .search(let query, let identity):
             search(query, for: identity, answer: wrap { .results($0) })
         case .submit(let change, let identity):
+            if state.withLock({ $0.unanswered?.append(answer) }) != nil { return }
             submit(change, by: identity, answer: wrap { .result($0) })
         case .watch: reply(wrap { .presence($0) }, .success([]))
         }

@@ -200,12 +200,14 @@ struct KeptConnectionTests {
     @Test("when too many answers wait, connections are closed until the rest fit")
     func waitingAnswers() async throws {
         let size = 16 << 20
-        try await withGateway(configure: {
-            ($0.stallTimeout, $0.idleTimeout) = (.hours(1), .hours(1))
-            $0.waitingBytesMax = 1 << 20
-            $0.staticFiles["/big"] = StaticFile(
-                bytes: ByteBuffer(repeating: 120, count: size), type: "text/plain", tag: "v1")
-        }) { gateway in
+        let big = StaticFile(
+            bytes: ByteBuffer(repeating: 120, count: size), type: "text/plain", tag: "v1")
+        let configure = { (configuration: inout GatewayConfiguration) in
+            (configuration.stallTimeout, configuration.idleTimeout) = (.hours(1), .hours(1))
+            configuration.staticFiles["/big"] = big
+        }
+        try await withGateway(node: FakeNode(budgetBytes: 2 << 20), configure: configure) {
+            gateway in
             let connections = [try await gateway.connect(), try await gateway.connect()]
             for connection in connections {
                 try await connection.pause()
@@ -289,7 +291,7 @@ struct KeptConnectionTests {
             let first = try await gateway.session("first")
             let second = try await gateway.connect()
             #expect(try await second.request("GET", "/healthz").status == 200)
-            let third = try await gateway.request("GET", "/healthz")
+            let third = try await gateway.request("GET", "/v1/me")
             #expect(third.status == 503)
             #expect(third.text.contains("no room"))
             #expect(third["retry-after"] == "5")

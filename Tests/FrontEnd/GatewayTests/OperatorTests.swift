@@ -8,7 +8,7 @@ import Testing
 @testable import Gateway
 
 /// Collects what is logged.
-private final class LogBook: Sendable {
+final class LogBook: Sendable {
     private let lines = Mutex<[String]>([])
 
     var all: [String] { lines.withLock { $0 } }

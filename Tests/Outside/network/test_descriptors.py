@@ -10,7 +10,7 @@ import pytest
 from conftest import Serve
 from people import LiveSocket, Person, Site
 from raw import split
-from servers import Server, wait_until
+from servers import BINARIES, Server, output, wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -86,12 +86,12 @@ def ask_and_stay(port: int, request: bytes) -> tuple[socket.socket, bytes]:
 
 
 def test_beyond_the_hard_limit(serve: Serve) -> None:
-    """Further clients are told so; those who are in, the log and the tables notice nothing."""
+    """Further clients are told so, and the operator why. Everybody else notices nothing."""
     server = serve("--rate-limits", "off", descriptors="300:300")
     site = Site(server.url)
     ada = Person(site)
     room, live = ada.direct(Person(site)), ada.connect()
-    request = b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"
+    request = b"GET /v1/registration HTTP/1.1\r\nHost: localhost\r\n\r\n"
     crowd = [ask_and_stay(server.port, request) for _ in range(400)]
     try:
         statuses = [split(answer)[0] for _, answer in crowd]
@@ -101,9 +101,14 @@ def test_beyond_the_hard_limit(serve: Serve) -> None:
         refusal = site.call("GET", "/v1/me")
         assert refusal.status == 503
         assert len(refusal.json()["detail"].split()) > 3, "a refusal should be a sentence"
+        for path in ("/healthz", "/readyz", "/metrics", "/status"):
+            assert site.call("GET", path).status == 200, path
+        assert "LimitNOFILE=" in server.log
+        access = ("--url", server.url, "--token-file", server.data / "operator-token")
+        assert "LimitNOFILE=" in output(BINARIES / "magpie", "admin", "server", *access)
         write_until_flush(server, room, live)
     finally:
         for connection, _ in crowd:
             connection.close()
-    wait_until(lambda: site.call("GET", "/healthz").status == 200, "room for others again")
+    wait_until(lambda: site.call("GET", "/v1/me").status == 401, "room for others again")
     assert server.process.poll() is None

@@ -39,11 +39,13 @@ import WireProtocol
                 // No flush and no new segment falls into a round.
                 ($0.memoryBudget, $0.segmentBytes) = (64 << 20, 4 << 20)
             }
+            let (ports, logger) = (try #require(world.node).ports, Logger(label: "test"))
             loop = SocketLoop(
-                eventLoop: events, node: try #require(world.node).ports.sockets,
+                eventLoop: events, node: ports.sockets,
                 host: Host(nowMs: world.machineClock.wallMilliseconds()),
                 configuration: GatewayConfiguration(host: "localhost", port: 0),
-                audit: Audit(logger: Logger(label: "audit"), clock: { 0 }))
+                audit: Audit(logger: logger, clock: { 0 }),
+                backlogs: ConnectionBacklogs(ports.budget, shortage: Shortage("", logger: logger)))
         }
 
         @Test(

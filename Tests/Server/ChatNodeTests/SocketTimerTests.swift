@@ -32,11 +32,13 @@ final class SocketTimerTests: @unchecked Sendable {
     init() async throws {
         let ann: Identity
         (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 1)
+        let (ports, logger) = (try #require(world.node).ports, Logger(label: "test"))
         loop = SocketLoop(
-            eventLoop: events, node: try #require(world.node).ports.sockets,
+            eventLoop: events, node: ports.sockets,
             host: Host(nowMs: world.machineClock.wallMilliseconds()),
             configuration: GatewayConfiguration(host: "localhost", port: 0),
-            audit: Audit(logger: Logger(label: "audit"), clock: { 0 }))
+            audit: Audit(logger: logger, clock: { 0 }),
+            backlogs: ConnectionBacklogs(ports.budget, shortage: Shortage("", logger: logger)))
         await events.advanceTime(by: .hours(1))
         channel = try await NIOAsyncTestingChannel(loop: events) { [loop] in
             try $0.pipeline.syncOperations.addHandler(
@@ -88,7 +90,7 @@ final class SocketTimerTests: @unchecked Sendable {
         /// The turns that the loop takes for an answer: at once, and within a tick.
         func answer() async throws -> [UInt64] {
             try await events.executeInContext { [loop] in
-                loop.post(.result(.sent(sent)), QuestionToken(rawValue: 99), to: 99)
+                loop.post(.result(.sent(sent)), QuestionToken(rawValue: 99), changeBytes: 1, to: 99)
             }
             return [await turns(inMs: 0), await turns(inMs: SocketLoop.tickMs)]
         }

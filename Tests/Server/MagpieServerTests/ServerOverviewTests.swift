@@ -25,6 +25,11 @@ struct ServerOverviewTests {
         return overview.warnings.map { $0.prefix { $0 != "." && $0 != "," } }
     }
 
+    @Test("It names the limits that have turned clients away")
+    func shortages() {
+        #expect(findings { $0.shortages = ["Clients were refused."] } == ["Clients were refused"])
+    }
+
     @Test("It warns of the disk before messages are refused, and of damage")
     func storage() {
         #expect(findings { _ in } == [])

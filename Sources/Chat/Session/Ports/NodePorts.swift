@@ -10,12 +10,14 @@ package struct NodePorts: Sendable {
     package let uploads: any UploadsPort
     package let downloads: any DownloadPort
     package let exports: any ExportPort
+    /// The gateway counts in it what waits on its side.
+    package let budget: BacklogBudget
 
     package init(
         sockets: any SocketPort, authenticator: any Authenticator, uploads: any UploadsPort,
-        downloads: any DownloadPort, exports: any ExportPort
+        downloads: any DownloadPort, exports: any ExportPort, budget: BacklogBudget
     ) {
-        (self.sockets, self.authenticator) = (sockets, authenticator)
+        (self.sockets, self.authenticator, self.budget) = (sockets, authenticator, budget)
         (self.uploads, self.downloads, self.exports) = (uploads, downloads, exports)
     }
 }

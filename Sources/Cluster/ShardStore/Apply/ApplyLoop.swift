@@ -280,10 +280,10 @@ final class ApplyLoop: @unchecked Sendable {
     private func lookAtTables() {
         if isCutWanted ? files.cut() : files.cutIfNeeded(nowMs: nowMs) { didCut() }
         watchForLull()
-        let pressure = files.pressure
-        meters.note(pressure: pressure)
+        let (pressure, isBehind) = (files.pressure, files.areTablesBehind)
+        meters.note(pressure: pressure, areTablesBehind: isBehind)
         // While new commands are refused nothing is applied: it must be looked when that is over.
-        if pressure == 0 || isLooking { return }
+        if pressure == 0 && !isBehind || isLooking { return }
         isLooking = true
         lane.submit(after: StoreLimits.pressureCheck) { [weak self] in
             self?.isLooking = false

@@ -176,9 +176,7 @@ final class ConsensusLoop: @unchecked Sendable {
             case .shards(let map):
                 router.adopt(map)
                 holdings.followOwners()
-            case .strays(let strays):
-                meters.tookCommands(bytes: -Forwarding.bytes(strays))
-                router.takeBack(strays)
+            case .strays(let strays): router.takeBack(strays)
             case .read(var barrier):
                 if detour.isInUse { barrier.shards.removeAll(where: holdings.isRemote) }
                 open(barrier)
@@ -216,7 +214,7 @@ final class ConsensusLoop: @unchecked Sendable {
     }
 
     private func gather(_ proposal: Proposal) {
-        if let routed = router.route(proposal), !detour.isInUse || !detour.take(routed, meters) {
+        if let routed = router.route(proposal), !detour.isInUse || !detour.take(routed) {
             gathered[routed.shard, default: .init()].add(routed)
         }
     }
@@ -242,7 +240,6 @@ final class ConsensusLoop: @unchecked Sendable {
     /// Commands that came together wait together, as many as an entry takes: a group for each
     /// would cost three arrays and a deadline a command.
     private func group(_ proposals: [Proposal]) -> [CommandGroup] {
-        meters.tookCommands(bytes: Forwarding.bytes(proposals))
         turns.proposed += proposals.count
         let batch = forwarding.batch(proposals, deadline: tickCount + StoreLimits.commandTicks)
         return batch.parts.map(Self.commandGroup)

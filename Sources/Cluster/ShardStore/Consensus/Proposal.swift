@@ -7,10 +7,14 @@ struct Proposal: Sendable {
     private final class Parts: Sendable {
         let command: [UInt8]
         let waiter: any CommandWaiter
+        private let meters: StoreMeters?
 
-        init(_ command: [UInt8], _ waiter: any CommandWaiter) {
-            (self.command, self.waiter) = (command, waiter)
+        init(_ command: [UInt8], _ waiter: any CommandWaiter, _ meters: StoreMeters?) {
+            (self.command, self.waiter, self.meters) = (command, waiter, meters)
+            meters?.count(commandBytes: command.count)
         }
+
+        deinit { meters?.count(commandBytes: -command.count) }
     }
 
     var shard: GroupID
@@ -18,8 +22,12 @@ struct Proposal: Sendable {
     var slot: Slot?
     private let parts: Parts
 
-    init(shard: GroupID, slot: Slot? = nil, command: [UInt8], waiter: any CommandWaiter) {
-        (self.shard, self.slot, parts) = (shard, slot, Parts(command, waiter))
+    /// `meters` count the command's bytes for as long as it is held anywhere.
+    init(
+        shard: GroupID, slot: Slot? = nil, command: [UInt8], waiter: any CommandWaiter,
+        meters: StoreMeters? = nil
+    ) {
+        (self.shard, self.slot, parts) = (shard, slot, Parts(command, waiter, meters))
     }
 
     var command: [UInt8] { parts.command }

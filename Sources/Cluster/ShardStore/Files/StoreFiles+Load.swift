@@ -20,8 +20,16 @@ extension StoreFiles {
         return max(memtable, zero, debt)
     }
 
-    /// True when nothing new may come: writes come faster than tables.
-    var isBehind: Bool { pressure >= 1 }
+    /// True from a little before ``pressure`` begins, and while the memtables together hold twice
+    /// the size of one. Never while the tree waits for the disk to have room: that can take hours.
+    var areTablesBehind: Bool {
+        let options = tree.options
+        let isBehind =
+            tree.unflushedBytes >= 2 * options.memtableBytes
+            || 8 * tree.memtableBytes >= 9 * options.memtableBytes
+            || 2 * tree.levelZeroTables >= 7 * options.levelZeroTables
+        return isBehind && tree.shortage == nil
+    }
 
     static func slope(_ value: Double, from lower: Double, to upper: Double) -> Double {
         min(1, max(0, (value - lower) / (upper - lower)))

@@ -40,7 +40,7 @@ struct CommandDetour {
     }
 
     /// Returns false for a command that goes to the group here.
-    mutating func take(_ proposal: Proposal, _ meters: StoreMeters) -> Bool {
+    mutating func take(_ proposal: Proposal) -> Bool {
         guard let slot = proposal.slot else { return false }
         if let place = switches.firstIndex(where: { $0.slots.contains(slot) }) {
             switches[place].held.append(proposal)
@@ -51,7 +51,6 @@ struct CommandDetour {
         outgoing.append(
             RemoteCommand(slot: slot, bytes: proposal.command) { [unanswered] in
                 unanswered.bySlot.withLock { $0[slot] = $0[slot].flatMap { $0 > 1 ? $0 - 1 : nil } }
-                meters.tookCommands(bytes: proposal.command.count)
                 return proposal.waiter
             })
         return true

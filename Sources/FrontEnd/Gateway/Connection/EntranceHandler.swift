@@ -49,8 +49,8 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     private let reception: Reception
     private let isSecure: Bool
-    /// No room: the only answer is a refusal.
-    private let isFull: Bool
+    /// Set when there was no room for this connection.
+    private let spare: SpareConnection?
     private var neighbours: Neighbours
     /// Adds the HTTP handlers behind this one and returns those that a WebSocket does without.
     private let becomeHTTP: (FileHandler.Outlet) throws -> [any RemovableChannelHandler]
@@ -69,13 +69,13 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private var idle: IdleWatch?
 
     init(
-        reception: Reception, isSecure: Bool, isFull: Bool, neighbours: Neighbours,
+        reception: Reception, isSecure: Bool, spare: SpareConnection?, neighbours: Neighbours,
         becomeHTTP: @escaping (FileHandler.Outlet) throws -> [any RemovableChannelHandler],
         becomeSocket: @escaping () -> Void
     ) {
         self.reception = reception
         self.isSecure = isSecure
-        self.isFull = isFull
+        self.spare = spare
         self.neighbours = neighbours
         self.becomeHTTP = becomeHTTP
         self.becomeSocket = becomeSocket
@@ -150,8 +150,13 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     private func take(_ context: ChannelHandlerContext, _ head: HTTPRequestHead) {
         request = head
-        if isFull { return refuse(context, Reception.full) }
+        guard spare?.serves(head) != false else { return refuse(context, Reception.full) }
         guard let house = reception.house else { return answerUnopened(context, head) }
+        if spare != nil {
+            var last = head
+            last.headers.replaceOrAdd(name: "connection", value: "close")
+            return pass(context, last)
+        }
         guard UpgradeRules.mayUpgrade(head.uri) else { return pass(context, head) }
         let caller = Caller(
             peer: context.channel.peer, isSecure: isSecure,

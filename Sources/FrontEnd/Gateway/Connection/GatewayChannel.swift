@@ -32,7 +32,8 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
 
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
         channel.eventLoop.makeCompletedFuture {
-            let isFull = !(try reception.admit(channel))
+            let spare =
+                try reception.admit(channel) ? nil : SpareConnection(channel, of: reception)
             let http = channel.eventLoop.makePromise(of: HTTP?.self)
             channel.closeFuture.whenComplete { _ in
                 // Whoever decided has done so by now; otherwise nobody will.
@@ -56,11 +57,11 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
                     }
                     try channel.pipeline.syncOperations.addHandler(
                         NIOSSLServerHandler(context: context))
-                    try addEntrance(channel, logger, http, isSecure: true, isFull: isFull)
+                    try addEntrance(channel, logger, http, isSecure: true, spare: spare)
                 }
                 try channel.pipeline.syncOperations.addHandler(first)
             } else {
-                try addEntrance(channel, logger, http, isSecure: false, isFull: isFull)
+                try addEntrance(channel, logger, http, isSecure: false, spare: spare)
             }
             return Value(channel: channel, http: http.futureResult)
         }
@@ -74,14 +75,14 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
 
     private func addEntrance(
         _ channel: any Channel, _ logger: Logger, _ http: EventLoopPromise<HTTP?>,
-        isSecure: Bool, isFull: Bool
+        isSecure: Bool, spare: SpareConnection?
     ) throws {
         let pipeline = channel.pipeline.syncOperations
         let encoder = HTTPResponseEncoder()
         let decoder = configuration.makeDecoder()
         try pipeline.addHandlers([encoder, decoder])
         let entrance = EntranceHandler(
-            reception: reception, isSecure: isSecure, isFull: isFull,
+            reception: reception, isSecure: isSecure, spare: spare,
             neighbours: EntranceHandler.Neighbours(encoder: encoder, decoder: decoder),
             becomeHTTP: { outlet in
                 let (asynchronous, removable) = try addHTTP(channel, logger, isSecure, outlet)
@@ -99,7 +100,8 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
         let connection = HTTPConnectionStateHandler(logger: logger)
         // In small steps, so that a client on a slow line is seen to take something in time.
         try channel.syncOptions?.setOption(.tcpOption(Self.unsentMark), value: 64 << 10)
-        let stall = StallHandler(interval: configuration.stallTimeout, answers: reception.answers)
+        guard let backlogs = reception.house?.loops.backlogs else { throw reception.notOpen }
+        let stall = StallHandler(interval: configuration.stallTimeout, backlogs: backlogs)
         try channel.pipeline.syncOperations.addHandler(stall, position: .first)
         let files = FileHandler(reception: reception, peer: channel.peer, outlet: outlet)
         try channel.pipeline.syncOperations.addHandlers([files, codec, connection])

@@ -62,7 +62,10 @@ final class Reception: Sendable {
     private let opening: @Sendable () -> String
     /// What each network takes.
     let crowd: Crowd
-    let answers: WaitingAnswers
+    /// Counts the connections that were refused for lack of room.
+    let roomShortage: Shortage
+    /// Counts those that were closed for lack of memory.
+    let memoryShortage: Shortage
     let date = DateField()
     private let state: Mutex<State>
 
@@ -74,7 +77,12 @@ final class Reception: Sendable {
         self.logger = logger
         self.opening = opening
         crowd = Crowd(configuration)
-        answers = WaitingAnswers(bytesMax: configuration.waitingBytesMax)
+        roomShortage = Shortage(
+            "Clients were refused, because all \(configuration.connectionsMax) connections were in "
+                + "use. \(configuration.connectionsRemedy)", logger: logger)
+        memoryShortage = Shortage(
+            "Connections of slow clients were closed, because too much data waited in them. "
+                + configuration.memoryRemedy, logger: logger)
         state = Mutex(
             State(
                 policy: configuration.policy,
@@ -154,8 +162,8 @@ final class Reception: Sendable {
         return .nanoseconds(configuration.refusalPause.nanoseconds * percent / 100)
     }
 
-    /// Counts a connection until it ends; false when there is no room for it, so that it gets a
-    /// refusal and nothing else. Throws when it is not worth one, since its network has too many.
+    /// Counts a connection until it ends; false when there is no room for it, so that it is a spare
+    /// one. Throws when it is not worth a refusal, since its network has too many.
     func admit(_ channel: any Channel) throws(ServiceError) -> Bool {
         let peer = channel.peer
         // All clients of a proxy or a relay come from one place.
@@ -174,6 +182,12 @@ final class Reception: Sendable {
             crowd.leave(network)
         }
         return hasRoom
+    }
+
+    /// True while even the spare connections are in use, so that nothing is accepted.
+    var isOutOfSpares: Bool {
+        state.withLock { $0.connections } - configuration.connectionsMax
+            >= configuration.spareConnections
     }
 
     /// What a client hears when there is no room.

@@ -3,13 +3,15 @@ import NIOCore
 /// Closes a connection whose client takes nothing of its answers for a whole interval. Its place is
 /// next to the channel, where what was written less what waits is what the system took. Of a long
 /// answer the system takes 32 KB at a time, so that is the least that a client must take.
-final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler {
+final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, ConnectionBacklogs.Holder {
     typealias InboundIn = NIOAny
     typealias OutboundIn = IOData
     typealias OutboundOut = IOData
 
     private let interval: TimeAmount
-    private let answers: WaitingAnswers
+    private let backlogs: ConnectionBacklogs
+    var entry: ConnectionBacklogs.Entry?
+    private var context: ChannelHandlerContext?
     private var check: RepeatedTask?
     private var writtenBytes = 0
     private var takenBytes = 0
@@ -17,12 +19,13 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private var stalls = 0
     private static let looksPerInterval = 3
 
-    init(interval: TimeAmount, answers: WaitingAnswers) {
+    init(interval: TimeAmount, backlogs: ConnectionBacklogs) {
         self.interval = interval
-        self.answers = answers
+        self.backlogs = backlogs
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
         let turn = NIOLoopBound((self, context), eventLoop: context.eventLoop)
         let step = TimeAmount.nanoseconds(interval.nanoseconds / Int64(Self.looksPerInterval))
         check = context.eventLoop.scheduleRepeatedTask(initialDelay: step, delay: step) { _ in
@@ -33,8 +36,8 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     func handlerRemoved(context: ChannelHandlerContext) {
         check?.cancel()
-        check = nil
-        answers.remove(ObjectIdentifier(self))
+        (check, self.context) = (nil, nil)
+        noteBacklog(context)
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
@@ -44,17 +47,27 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     func flush(context: ChannelHandlerContext) {
         context.flush()
-        guard context.channel.isActive, !context.channel.isWritable else { return }
-        // Closed from here, below TLS, which would wait for the client to take its last words.
-        let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
-        answers.set(ObjectIdentifier(self), bytes: unsent(context)) {
-            bound.eventLoop.execute { bound.value.close(promise: nil) }
-        }
+        noteBacklog(context)
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if context.channel.isWritable { answers.remove(ObjectIdentifier(self)) }
+        if context.channel.isWritable { noteBacklog(context) }
         context.fireChannelWritabilityChanged()
+    }
+
+    /// Only a connection whose buffer is full counts.
+    func measureBacklog() -> ConnectionBacklogs.Backlog {
+        guard let context, context.channel.isActive, !context.channel.isWritable else {
+            return (0, 0)
+        }
+        let unsent = unsent(context)
+        return (unsent, writtenBytes &- unsent)
+    }
+
+    func abort() { context?.channel.abort() }
+
+    private func noteBacklog(_ context: ChannelHandlerContext) {
+        backlogs.note(measureBacklog(), of: self, on: context.eventLoop)
     }
 
     private func look(_ context: ChannelHandlerContext) {

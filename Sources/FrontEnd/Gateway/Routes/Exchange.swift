@@ -19,6 +19,7 @@ final class Exchange: RoutedRequest {
     }
 
     var node: NodePorts { dispatcher.node }
+    var answers: BacklogBudget.Share { node.budget.answers }
     var host: any GatewayHost { dispatcher.host }
     private var configuration: GatewayConfiguration { dispatcher.reception.configuration }
 

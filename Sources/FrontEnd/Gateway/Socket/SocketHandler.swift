@@ -26,32 +26,40 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias OutboundOut = ByteBuffer
 
     let slot: UInt64
-    private let loop: SocketLoop
-    private let channel: any Channel
+    let loop: SocketLoop
+    let channel: any Channel
     private let encoding: WireEncoding
     private let address: String
     private let endpoint: SessionEndpoint
     /// As they were when the socket opened: a relay learns them anew with each link.
-    private let facts: NodeFacts
-    private let output: SocketOutput
-    private var machine: SessionMachine
-    private var decoder: WebSocketDecoder
+    let facts: NodeFacts
+    let output: SocketOutput
+    private(set) var machine: SessionMachine
+    private(set) var decoder: WebSocketDecoder
     private var handshake = WebSocketCloseHandshake()
 
     /// Set once this side has said close: when the connection is cut.
     private var cutMs: Milliseconds?
     private var armedTick: UInt64?
     private var isDirty = false
-    private var isGone = false
+    private(set) var isGone = false
     /// The stream broke a rule of framing: nothing more is read from it.
     private var isBroken = false
     /// What came and was not looked at.
-    private var backlog = ByteBuffer()
+    var backlog = ByteBuffer()
     /// The loop has its next frame in the queue.
     private var isQueued = false
     private var isReading = true
     /// Nothing is looked at for a while: the user has asked for too much.
     private var isResting = false
+    /// Bytes of its changes that the node has not answered.
+    private var changeBytes: Int = 0
+    /// Nothing is looked at until the node has answered some of those.
+    private var isHeldBack: Bool = false
+    var isPaused: Bool { isResting || isHeldBack }
+    private(set) var frameCount: Int = 0
+    /// Set while so much waits here that it counts against the budget.
+    var entry: ConnectionBacklogs.Entry?
 
     init(slot: UInt64, loop: SocketLoop, request: UpgradeRequest, channel: any Channel) {
         self.slot = slot
@@ -110,7 +118,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
             enqueue()
         }
         loop.goOn()
-        if backlog.readableBytes > loop.configuration.socketBacklogBytes { read(false) }
+        if backlog.readableBytes > 0, backlog.readableBytes > unreadBytesMax { read(false) }
     }
 
     /// Whoever sends more than is looked at waits, as the network lets them.
@@ -122,6 +130,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         loop.flush()
+        noteBacklog()
         context.fireChannelReadComplete()
     }
 
@@ -130,6 +139,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
             loop.beginTurn()
             perform(machine.tick(at: moment()))
             flush()
+            noteBacklog()
         }
         context.fireChannelWritabilityChanged()
     }
@@ -160,14 +170,15 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     /// Looks at the next frame that has come; others follow when it is this user's turn again.
     func takeFrame() {
         isQueued = false
-        guard !isGone, !isBroken, !isResting else { return }
+        guard !isGone, !isBroken, !isPaused else { return }
         takeNext()
         if isBroken || backlog.readableBytes == 0 {
             backlog = ByteBuffer()
-            read(true)
+            read(!isPaused)
         } else {
             enqueue()
         }
+        if !isQueued { noteBacklog() }
     }
 
     /// Reads nothing for a while. To slow those down who ask for too much costs less than to refuse
@@ -181,11 +192,19 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     func endRest() {
         isResting = false
-        if backlog.readableBytes == 0 { read(true) } else { enqueue() }
+        if backlog.readableBytes == 0 { read(!isPaused) } else { enqueue() }
+    }
+
+    /// The node has answered a change.
+    func endChange(bytes: Int) {
+        changeBytes -= bytes
+        guard isHeldBack, changeBytes <= changeBytesMax else { return }
+        isHeldBack = false
+        if !isResting { endRest() }
     }
 
     private func enqueue() {
-        if isQueued || isResting { return }
+        if isQueued || isPaused { return }
         isQueued = true
         loop.enqueueFrames(of: self)
     }
@@ -214,6 +233,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     func answer(_ token: QuestionToken, _ answer: SessionAnswer) {
         guard !isGone, cutMs == nil else { return }
         perform(machine.answered(token, answer, at: moment()))
+        if machine.heldBytes > 0 { noteBacklog() }
     }
 
     /// A tick came for which this socket was armed, now or before a deadline moved.
@@ -225,12 +245,14 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
             return
         }
         perform(machine.tick(at: moment()))
+        noteBacklog()
     }
 
     func flush() {
         guard isDirty else { return }
         isDirty = false
         output.flush()
+        noteBacklog()
         rearm()
     }
 
@@ -238,6 +260,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     private func take(_ event: WebSocketEvent) {
         loop.countReceived()
+        frameCount &+= 1
         switch event {
         case .text(let payload): take(payload, encoding == .json)
         case .binary(let payload): take(payload, encoding == .binary)
@@ -334,6 +357,8 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
         loop.beginTurn()
         perform(machine.peerClosed(isClean: false, at: moment()))
         isGone = true
+        backlog = ByteBuffer()
+        noteBacklog()
         loop.remove(self)
     }
 
@@ -354,7 +379,11 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
             guard markDirty() else { return }
             loop.withPayload(of: frame, id: id, encoding) { output.write(encoding.opcode, $0) }
         case .sendShared(let event):
-            write(loop.frames(of: event, encoding), count: event.frameCount)
+            let (frames, count) = (loop.frames(of: event, encoding), event.frameCount)
+            if count == 1, frames.readableBytes > BacklogBudget.shortBytesMax {
+                loop.longFrameBytes += frames.readableBytes
+            }
+            write(frames, count: count)
         case .ask(let question, let token): ask(question, token)
         case .tell(let notice): loop.node.tell(notice, from: endpoint)
         case .close(let code, _):
@@ -366,13 +395,26 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     private func ask(_ question: SessionQuestion, _ token: QuestionToken) {
         let (loop, slot) = (loop, slot)
-        if case .submit = question { loop.expectAnswer() }
-        guard case .submit(let change, let identity) = question, Audit.concerns(change) else {
-            return loop.node.ask(question, from: endpoint) { loop.post($0, token, to: slot) }
+        guard case .submit(let change, let identity) = question else {
+            return loop.node.ask(question, from: endpoint) {
+                loop.post($0, token, changeBytes: 0, to: slot)
+            }
+        }
+        loop.expectAnswer()
+        let bytes = WireSize.of(change: change)
+        changeBytes += bytes
+        if changeBytes > changeBytesMax {
+            isHeldBack = true
+            read(false)
+        }
+        guard Audit.concerns(change) else {
+            return loop.node.ask(question, from: endpoint) {
+                loop.post($0, token, changeBytes: bytes, to: slot)
+            }
         }
         loop.node.ask(question, from: endpoint) { [address] answer in
             loop.audit.note(change, by: identity, from: address, answer.commandResult)
-            loop.post(answer, token, to: slot)
+            loop.post(answer, token, changeBytes: bytes, to: slot)
         }
     }
 
@@ -394,9 +436,11 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     private func moment() -> SessionMoment {
         machine.collectActions(in: &loop.spareActions)
         let (unsentBytes, progressMs) = output.backlog()
-        return SessionMoment(
+        var moment = SessionMoment(
             nowMs: loop.nowMs, wallMs: loop.wallMs, unsentBytes: unsentBytes, progressMs: progressMs
         )
+        moment.isSqueezed = unsentBytes > 0 && isSqueezed(unsentBytes: unsentBytes)
+        return moment
     }
 
     /// Keeps an entry in the wheel at or before the next deadline.

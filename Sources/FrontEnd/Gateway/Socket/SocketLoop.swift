@@ -26,6 +26,8 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     fileprivate struct Inbox {
         var deliveries: [Delivery] = []
         var answers: [Answered] = []
+        /// Bytes of the long events among the deliveries.
+        var eventBytes: Int = 0
         var isScheduled = false
         var dropped: UInt64 = 0
         var isLossUntold = false
@@ -37,6 +39,10 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         let slot: UInt64
         let token: QuestionToken
         let answer: SessionAnswer
+        /// What it counts in ``BacklogBudget/answers``.
+        let bytes: Int
+        /// The size of the change that it answers, if any.
+        let changeBytes: Int
     }
 
     /// Milliseconds a tick: the finest that a session's deadlines need.
@@ -55,6 +61,8 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     let host: any EdgeHost
     let configuration: GatewayConfiguration
     let audit: Audit
+    let backlogs: ConnectionBacklogs
+    let budget: BacklogBudget
     private let links: any MediaLinks
     private let inbox = Mutex(Inbox())
     private let openCount = Atomic<Int>(0)
@@ -97,11 +105,14 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private var spare: Inbox = Inbox()
     private var payload: ByteWriter = ByteWriter()
     private var copiedBytes: Int = 0
+    /// Bytes of long shared frames that sockets were given in this turn, each receiver counted.
+    var longFrameBytes: Int = 0
 
     init(
         eventLoop: any EventLoop, node: any SocketPort, host: any EdgeHost,
-        configuration: GatewayConfiguration, audit: Audit
+        configuration: GatewayConfiguration, audit: Audit, backlogs: ConnectionBacklogs
     ) {
+        (self.backlogs, budget) = (backlogs, backlogs.budget)
         self.eventLoop = eventLoop
         self.node = node
         links = node.links
@@ -126,10 +137,9 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     func deliver(_ batch: [Delivery]) {
         let wakes = inbox.withLock { inbox in
-            let room = configuration.loopInboxMax - inbox.deliveries.count
-            for delivery in batch.prefix(max(0, room)) { inbox.deliveries.append(delivery) }
-            inbox.dropped += UInt64(max(0, batch.count - max(0, room)))
-            if batch.count > room { inbox.isLossUntold = true }
+            for delivery in batch {
+                inbox.add(delivery, countMax: configuration.loopInboxMax, budget)
+            }
             return inbox.wake()
         }
         if wakes { eventLoop.execute { self.drain() } }
@@ -138,10 +148,15 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     /// An answer of the node for the socket that asked. One that precedes its own event waits for
     /// that event to wake the loop, or for the next tick should the event be lost. It waits only
     /// if that tick is sure to come, see ``expectAnswer()``.
-    func post(_ answer: SessionAnswer, _ token: QuestionToken, to slot: UInt64) {
+    func post(_ answer: SessionAnswer, _ token: QuestionToken, changeBytes: Int, to slot: UInt64) {
+        let bytes = changeBytes > 0 ? 0 : WireSize.of(answer)
+        if bytes > 0 { budget.answers.add(bytes) }
         let canWait = answer.precedesEvent
         let wakes = inbox.withLock { inbox in
-            inbox.answers.append(Answered(slot: slot, token: token, answer: answer))
+            inbox.answers.append(
+                Answered(
+                    slot: slot, token: token, answer: answer, bytes: bytes, changeBytes: changeBytes
+                ))
             return !(canWait && inbox.mayHoldAnswers) && inbox.wake()
         }
         if wakes { eventLoop.execute { self.drain() } }
@@ -266,6 +281,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
             inbox.isScheduled = false
             swap(&inbox.deliveries, &taken.deliveries)
             swap(&inbox.answers, &taken.answers)
+            inbox.eventBytes = 0
             taken.isLossUntold = exchange(&inbox.isLossUntold, with: false)
         }
         // Events before answers: an answer may assume that what was published before it is out.
@@ -283,12 +299,16 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
             for socket in sockets.values { socket.deliver(missed) }
         }
         for answered in taken.answers {
-            guard let socket = sockets[answered.slot] else { continue }
+            guard let socket = sockets[answered.slot] else {
+                budget.answers.remove(answered.bytes)
+                continue
+            }
             // The result of a change is as short as an event. Other answers may be long.
-            if case .result = answered.answer {
+            if answered.changeBytes > 0 {
                 socket.answer(answered.token, answered.answer)
+                socket.endChange(bytes: answered.changeBytes)
             } else {
-                work.append(.answer(socket, answered.token, answered.answer), of: socket.owner)
+                work.append(.answer(socket, answered), of: socket.owner)
             }
         }
         if taken.deliveries.count + taken.answers.count <= Self.keptItemsMax {
@@ -346,8 +366,9 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         case .frames(let socket):
             socket.takeFrame()
             return socket
-        case .answer(let socket, let token, let answer):
-            socket.answer(token, answer)
+        case .answer(let socket, let answered):
+            socket.answer(answered.token, answered.answer)
+            budget.answers.remove(answered.bytes)
             return socket
         }
     }
@@ -366,7 +387,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     func flush() {
         dirty.reverse()
         while let socket = dirty.popLast() { socket.flush() }
-        copiedBytes = 0
+        (copiedBytes, longFrameBytes) = (0, 0)
         guard isPausing, !isScheduled else { return }
         isScheduled = true
         // Nobody needs to wake the loop meanwhile: without tasks it looks at connections.
@@ -439,10 +460,23 @@ enum SocketOwner: Hashable {
 private enum SocketWork {
     /// The next of the frames that have come.
     case frames(SocketHandler)
-    indirect case answer(SocketHandler, QuestionToken, SessionAnswer)
+    indirect case answer(SocketHandler, SocketLoop.Answered)
 }
 
 extension SocketLoop.Inbox {
+    /// Adds an event, or drops it when too many wait, or too many bytes of long ones.
+    fileprivate mutating func add(_ delivery: Delivery, countMax: Int, _ budget: BacklogBudget) {
+        var bytes = 0
+        if case .frame(.entry(let entry)) = delivery.event.body { bytes = entry.estimatedBytes }
+        let isLong = bytes > BacklogBudget.shortBytesMax
+        guard deliveries.count < countMax, !isLong || eventBytes < budget.eventBytesMax else {
+            (dropped, isLossUntold) = (dropped + 1, true)
+            return
+        }
+        deliveries.append(delivery)
+        if isLong { eventBytes += bytes }
+    }
+
     /// True when the loop sleeps and the caller must wake it.
     fileprivate mutating func wake() -> Bool {
         guard !isScheduled else { return false }
@@ -454,29 +488,5 @@ extension SocketLoop.Inbox {
     fileprivate mutating func endHolding() -> Bool {
         mayHoldAnswers = false
         return !answers.isEmpty
-    }
-}
-
-/// The socket loops of a group, by event loop.
-struct SocketLoops: Sendable {
-    let all: [SocketLoop]
-
-    init(
-        _ group: any EventLoopGroup, node: any SocketPort, host: any EdgeHost,
-        configuration: GatewayConfiguration, audit: Audit
-    ) {
-        all = group.makeIterator().map { eventLoop in
-            SocketLoop(
-                eventLoop: eventLoop, node: node, host: host, configuration: configuration,
-                audit: audit)
-        }
-    }
-
-    /// Throws for an event loop of another group.
-    func loop(of eventLoop: any EventLoop) throws(ServiceError) -> SocketLoop {
-        guard let loop = all.first(where: { $0.eventLoop === eventLoop }) else {
-            throw ServiceError(.unavailable, "no loop for this connection")
-        }
-        return loop
     }
 }

@@ -1,5 +1,6 @@
 import ChatModel
 import NIOCore
+import Session
 import WebSocketCodec
 
 /// The bytes that one WebSocket has been given, and how many of them the system has taken.
@@ -9,7 +10,8 @@ import WebSocketCodec
 /// shared.
 ///
 /// Asking the channel for its backlog costs as much as the write. So a socket that had none is
-/// trusted with 16 KiB, for at most a second. One that has a backlog is asked in every turn.
+/// trusted with 16 KiB, for at most a second, unless memory is short. One that has a backlog is
+/// asked in every turn, and once a second.
 ///
 /// It lives on its event loop.
 final class SocketOutput {
@@ -31,9 +33,9 @@ final class SocketOutput {
     /// Bytes that the channel has got, has got with a flush, and is known to have passed on.
     private var handedBytes: Int = 0
     private var flushedBytes: Int = 0
-    private var takenBytes: Int = 0
+    private(set) var takenBytes: Int = 0
     /// The channel had a backlog when it was last asked.
-    private var isBehind: Bool = false
+    private(set) var isBehind: Bool = false
     private var progressMs: Milliseconds = 0
     private var measuredTurn: UInt64 = 0
 
@@ -45,6 +47,9 @@ final class SocketOutput {
         let sentBytes = isBehind ? takenBytes : flushedBytes
         return (handedBytes &- sentBytes &+ (gathered?.readableBytes ?? 0), progressMs)
     }
+
+    /// The bytes that the channel had left when it was last asked.
+    var knownBacklogBytes: Int { isBehind ? handedBytes &- takenBytes : 0 }
 
     /// Adds frames that other sockets may have too. A slow reader keeps them by reference.
     func write(_ frames: ByteBuffer, count: Int) {
@@ -76,7 +81,8 @@ final class SocketOutput {
         handedBytes &+= buffer.readableBytes
         flushedBytes = handedBytes
         context.writeAndFlush(NIOAny(buffer), promise: nil)
-        if isBehind || handedBytes &- takenBytes > Self.trustedBytesMax {
+        let trustedBytes = loop.budget.connections.isTight ? 1 << 10 : Self.trustedBytesMax
+        if isBehind || handedBytes &- takenBytes > trustedBytes {
             measure()
         } else if dueMs == nil {
             dueMs = loop.nowMs + Self.trustMs
@@ -111,6 +117,7 @@ final class SocketOutput {
         let taken = handedBytes &- unsent
         // TLS adds bytes to what waits, so this can seem to fall.
         if taken > takenBytes { (takenBytes, progressMs) = (taken, loop.nowMs) }
-        (isBehind, dueMs, measuredTurn) = (takenBytes < flushedBytes, nil, loop.turn)
+        (isBehind, measuredTurn) = (takenBytes < flushedBytes, loop.turn)
+        dueMs = isBehind ? loop.nowMs + Self.trustMs : nil
     }
 }

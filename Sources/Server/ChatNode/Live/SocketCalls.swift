@@ -44,7 +44,9 @@ final class SocketCalls: SocketPort {
         case .feedPosition: live.feedPosition { answer($0.wrapped(SessionAnswer.feedPosition)) }
         case .page(let conversation, let anchor, let limit, let identity):
             conversations.page(conversation, anchor, limit: limit, for: identity) {
-                answer($0.wrapped(SessionAnswer.page))
+                // No session sends more of it, and the rest would only wait for the event loop.
+                let bytes = SessionLimits().tailBytes
+                answer($0.wrapped { .page($0.cut(toBytes: bytes, anchor: anchor)) })
             }
         case .search(let query, let identity):
             searches.search(query, for: identity) { answer($0.wrapped(SessionAnswer.results)) }

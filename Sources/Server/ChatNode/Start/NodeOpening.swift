@@ -205,6 +205,9 @@ struct NodeOpening {
             configuration.pinnedSegmentsMax, UInt64(files.log - files.unflushedSegments))
         options.replication.raft.entryBytesMax = 2 * StoreLimits.entryBytesMax
         options.replication.raft.unappliedBytesMax = StoreLimits.unappliedBytesMax
+        if case let share = configuration.memoryBudget / 16 / shards.all.count, share < 4 << 20 {
+            options.replication.raft.cacheBytesMax = max(share, 1 << 20)
+        }
         options.replication.raft.electionTicks = 12
         options.replication.raft.heartbeatTicks = 2
         #if PlantedBugs

@@ -8,6 +8,7 @@ package import Relay
 import RelayCache
 import RelayLink
 import Secrets
+import Session
 import Synchronization
 
 /// The composition root of a relay: a node's front end, with a link in the place of the node.
@@ -56,14 +57,16 @@ package struct RelayServer: Sendable {
         var front = try listener.gatewayConfiguration(certificate)
         // A client's request may need a second connection, to the node.
         let files = ProcessLimits.raiseOpenFiles() - 128
-        front.connectionsMax = min(
-            front.connectionsMax, max(8, files / 2, files - RelayProxy.callsMax))
+        front.fitOpenFiles(connections: max(8, files / 2, files - RelayProxy.callsMax))
+        front.memoryRemedy = "Give the relay's machine more memory, or add a relay."
         let gateway = Gateway(front, group: group, logger: logger)
         let host = RelayHost(
             node: uplink.node, gateway: gateway, cache: cache, certificate: certificate,
             seams: seams)
         let proxy = RelayProxy(uplink, cache: cache) { host.metrics }
-        gateway.open(relayTo: uplink.node, proxy, host, publicURL: configuration.publicURL)
+        gateway.open(
+            relayTo: uplink.node, proxy, host, publicURL: configuration.publicURL,
+            budget: BacklogBudget(memoryBytes: (Machine.present.megabytes / 2) << 20))
 
         let manager = ServiceManager()
         let reload = Reload(

@@ -104,9 +104,11 @@ struct NodeFigures {
 
     /// What the limits refused, by what there was too much of.
     private func addRefusals(to lines: inout MetricLines) {
-        lines.start("refused_total", "Requests refused by a rate limit.", "counter")
+        lines.start("refused_total", "Requests and connections refused by a limit.", "counter")
         let atGateway = [
             ("connections", gateway.connectionsRefused), ("requests", gateway.requestsRefused),
+            ("all_connections", gateway.connectionsWithoutRoom),
+            ("memory", gateway.connectionsWithoutMemory),
         ]
         for (limit, count) in refusals + atGateway { lines.add(count, #"limit="\#(limit)""#) }
     }

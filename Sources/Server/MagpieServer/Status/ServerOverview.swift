@@ -37,6 +37,8 @@ struct ServerOverview {
     var disagreements: [String] = []
     /// See ``ServerConfiguration/isOpenOnlyLocally``.
     var isOpenOnlyLocally = false
+    /// The limits that have turned clients away lately.
+    var shortages: [String] = []
 
     /// The time of the file `last-backup`, which each complete backup renews.
     static func lastBackupMs(in directory: String) async -> Milliseconds? {
@@ -56,7 +58,7 @@ struct ServerOverview {
         let rest = [certificateWarning, providerWarning, registrationWarning, backupWarning]
         let others =
             (rest + [backupPlaceWarning]).compactMap(\.self) + placeWarnings + disagreements
-        let first: [String] = disk.folderWarnings + urgent.compactMap(\.self)
+        let first: [String] = disk.folderWarnings + urgent.compactMap(\.self) + shortages
         let questions = copies.filter(\.isAsking).map { $0.text(node: node) }
         return first + LoadAdvice(report: load, nodes: nodes).warnings + others + questions
     }

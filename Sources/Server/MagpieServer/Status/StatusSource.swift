@@ -60,6 +60,7 @@ struct StatusSource: Sendable {
             nightly: nightly?.status, placeWarnings: nightly?.places.warnings ?? [],
             copies: found, node: copies?.node, outsideURL: outsideURL,
             load: reports.loadOfAllShards(),
-            downShards: reports.downShards(), disagreements: rules.disagreements)
+            downShards: reports.downShards(), disagreements: rules.disagreements,
+            shortages: gateway.warnings)
     }
 }

@@ -20,15 +20,20 @@ package final class FairLanes: Sendable {
     private let lanes: [any Lane]
     private let limit: Int
     private let isSerial: Bool
+    private let answers: BacklogBudget.Share?
     private let state: Mutex<State>
 
     /// `count` lanes with `limit` waiting jobs, half of them at most of one asker. With
     /// `isSerial`, an asker's jobs run one at a time, which leaves a lane and a core to the others.
-    init(name: String, count: Int, limit: Int, isSerial: Bool = false, scheduler: any Scheduler) {
+    /// No job begins while `answers` is full: the event loops must first take what was built.
+    init(
+        name: String, count: Int, limit: Int, isSerial: Bool = false,
+        answers: BacklogBudget.Share? = nil, scheduler: any Scheduler
+    ) {
         precondition(count > 0 && limit > 1, "lanes need a queue")
         lanes = (0..<count).map { scheduler.lane("\(name)-\($0)") }
         self.limit = limit
-        self.isSerial = isSerial
+        (self.isSerial, self.answers) = (isSerial, answers)
         state = Mutex(State(idle: Array(0..<count)))
     }
 
@@ -48,8 +53,11 @@ package final class FairLanes: Sendable {
     private func work(on lane: Int) {
         var served: Asker?
         while true {
-            let next = state.withLock { state in
+            var mustPause = false
+            let next = state.withLock { state -> (asker: Asker, job: Job)? in
                 if let served { state.busy.remove(served) }
+                mustPause = state.queue.count > 0 && !state.isClosed && answers?.isFull == true
+                if mustPause { return nil }
                 let next = state.queue.popFirst(skipping: state.busy)
                 if next == nil { state.idle.append(lane) }
                 if let next, isSerial, WorkShares.isLimited(next.asker) {
@@ -57,6 +65,7 @@ package final class FairLanes: Sendable {
                 }
                 return next
             }
+            if mustPause { lanes[lane].submit(after: .milliseconds(1)) { self.work(on: lane) } }
             guard let next else { return }
             next.job()
             served = next.asker
@@ -65,7 +74,12 @@ package final class FairLanes: Sendable {
 
     /// Refuses further jobs, and returns when those that wait are done.
     func stop() {
-        state.withLock { $0.isClosed = true }
+        let hasJobs = state.withLock { state in
+            state.isClosed = true
+            return state.queue.count > 0
+        }
+        // A lane that stops forgets the end of its pause.
+        for lane in lanes.indices where hasJobs { lanes[lane].submit { self.work(on: lane) } }
         for lane in lanes { lane.stop() }
     }
 }

@@ -7,12 +7,14 @@ import ShardStore
 /// Takes users' changes to conversations to the log, in the order in which each user made them.
 ///
 /// Most changes need nothing but their own conversation, and are proposed at once. The others wait
-/// for a ``ChangeLookUp`` on a read lane, and their user's later changes queue behind them.
+/// for a ``ChangeLookUp`` on a read lane or for the ``WriteThrottle``, and their user's later
+/// changes queue behind them.
 package final class Changes: ChangePort {
     private typealias Found = ChangeLookUp.Found
 
     private let shards: Shards
     private let quotas: Quotas
+    private let throttle: WriteThrottle
     private let lookUp: ChangeLookUp
     private let attachments: Attachments
     private let names: Names
@@ -20,11 +22,12 @@ package final class Changes: ChangePort {
     private let keyEpochs: KeyEpochLeases = KeyEpochLeases()
 
     package init(
-        shards: Shards, quotas: Quotas, lookUp: ChangeLookUp,
+        shards: Shards, quotas: Quotas, throttle: WriteThrottle, lookUp: ChangeLookUp,
         attachments: Attachments, names: Names
     ) {
         self.shards = shards
         self.quotas = quotas
+        self.throttle = throttle
         self.lookUp = lookUp
         self.attachments = attachments
         self.names = names
@@ -44,19 +47,47 @@ package final class Changes: ChangePort {
         if let refusal = rateRefusal ?? (isText ? nil : request.nameRefusal) {
             return answerIfDuplicate(request, user, orRefuse: refusal, answer)
         }
-        if !queues.isUnderWay(user),
+        let isUsersOnly = !queues.isUnderWay(user)
+        if isUsersOnly, throttle.isOpen,
             isText ? shards.isKnownSignedIn(identity) : !needsLookUp(request, identity)
         {
             return shards.propose(lookUp.command(request, user, Found()), answer: answer)
         }
-        let isQueued = queues.run(user) { [self] done in
-            guard needsLookUp(request, identity) else {
-                shards.propose(lookUp.command(request, user, Found()), answer: answer)
-                return done()
-            }
-            lookUpAndPropose(request, by: identity, tries: Attachments.triesMax, answer, done: done)
+        if !enqueue(request, by: identity, isUsersOnly: isUsersOnly, answer) {
+            shards.refuse(answer, .overloaded)
         }
-        if !isQueued { shards.refuse(answer, .overloaded) }
+    }
+
+    /// Refuses the changes that wait for the throttle.
+    package func stop() { throttle.stop() }
+
+    /// Puts a change behind its user's earlier ones; false when too much waits.
+    private func enqueue(
+        _ request: ChangeRequest, by identity: Identity, isUsersOnly: Bool,
+        _ answer: @escaping Answer<CommandResult>
+    ) -> Bool {
+        let (user, sinceMs) = (identity.user, shards.monotonicMs)
+        let bytes = WireSize.of(change: request)
+        guard throttle.hold(bytes, isUsersOnly: isUsersOnly) else { return false }
+        let isQueued = queues.run(user) { [self] next in
+            let done: @Sendable () -> Void = { [throttle] in
+                throttle.release(bytes)
+                next()
+            }
+            throttle.awaitTurn(of: user, bytes: bytes, sinceMs: sinceMs) { [self] refusal in
+                if let refusal {
+                    shards.refuse(answer, refusal)
+                } else if needsLookUp(request, identity) {
+                    return lookUpAndPropose(
+                        request, by: identity, tries: Attachments.triesMax, answer, done: done)
+                } else {
+                    shards.propose(lookUp.command(request, user, Found()), answer: answer)
+                }
+                done()
+            }
+        }
+        if !isQueued { throttle.release(bytes) }
+        return isQueued
     }
 
     private func needsLookUp(_ request: ChangeRequest, _ identity: Identity) -> Bool {
@@ -191,7 +222,14 @@ package final class Changes: ChangePort {
         _ request: ChangeRequest, _ user: UserID, orRefuse refusal: ServiceError,
         _ answer: @escaping Answer<CommandResult>
     ) {
-        guard case .message(let message) = request else { return shards.refuse(answer, refusal) }
+        let bytes = WireSize.of(change: request)
+        guard case .message(let message) = request, throttle.hold(bytes, isUsersOnly: false) else {
+            return shards.refuse(answer, refusal)
+        }
+        let release: Answer<CommandResult> = { [throttle] in
+            throttle.release(bytes)
+            answer($0)
+        }
         let author = Author(user: user, cid: message.cid)
         let conversations =
             switch message.target {
@@ -199,7 +237,7 @@ package final class Changes: ChangePort {
             case .user(let peer): names.pairs(user, peer)
             }
         let freshness = shards.fresh(conversations)
-        shards.readAdmitted(freshness, for: .user(user), ifUnread: refusal, answer) { queries in
+        shards.readAdmitted(freshness, for: .user(user), ifUnread: refusal, release) { queries in
             for conversation in conversations {
                 let sent = try queries.recall(message.change, by: author, in: conversation)
                 if let sent { return .sent(sent) }
