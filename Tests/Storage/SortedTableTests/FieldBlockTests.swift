@@ -123,5 +123,8 @@ struct FieldBlockTests {
         #expect(rows == model.rows)
         let blocks = try reader.layout().blocks.filter { $0.role == .data || $0.role == .columns }
         #expect(blocks.map(\.encoding) == [.fields, .zstd])
+        var dumped = 0
+        try TableDump.write(reader, reader.layout()) { if $0.contains(" value ") { dumped += 1 } }
+        #expect(dumped == rows.count)
     }
 }

@@ -20,7 +20,9 @@ package enum TableDump {
             line(
                 "\(start): \(block.role) block, payload \(block.handle.bytes) bytes, "
                     + "content \(block.contentBytes) bytes, \(block.encoding)")
-            let loaded = try reader.loader.load(block.handle, block.role)
+            // The loader finds out by itself whether a data block holds columns.
+            let role = block.role == .columns ? .data : block.role
+            let loaded = try reader.loader.load(block.handle, role)
             let content = loaded.block
             switch block.role {
             case .data, .index, .root:
