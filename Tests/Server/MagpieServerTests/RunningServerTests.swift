@@ -54,6 +54,18 @@ private let tcp6 = """
         #expect(ListeningSocket.parse("").isEmpty)
     }
 
+    @Test("All listening sockets are read, but not the connections that follow them")
+    func manyConnections() throws {
+        let lines = tcp.split(separator: "\n").map { "\($0)\n" }
+        let (listening, connections) = (
+            String(repeating: lines[1], count: 100), String(repeating: lines[3], count: 200)
+        )
+        // No kernel writes this last line here. It shows how far the table was read.
+        let proc = try TemporaryFolder(tcp: lines[0] + listening + connections + lines[2])
+        #expect(
+            ListeningSocket.all(proc: proc.path).map(\.port) == Array(repeating: 8080, count: 100))
+    }
+
     @Test(
         "A connection goes to the socket that names its address, or that takes all of the machine",
         arguments: [

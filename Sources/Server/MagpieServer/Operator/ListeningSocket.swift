@@ -13,10 +13,21 @@ package struct ListeningSocket: Equatable, Sendable {
     /// All of them.
     package static func all(proc: String = "/proc") -> [ListeningSocket] {
         ["tcp", "tcp6"].flatMap { name in
-            // `String(contentsOfFile:)` ends at the first short read, here after some 25 sockets.
-            let table = try? FileHandle(forReadingAtPath: "\(proc)/net/\(name)")?.readToEnd()
-            return parse(String(decoding: table ?? Data(), as: UTF8.self))
+            parse(String(decoding: start(of: "\(proc)/net/\(name)"), as: UTF8.self))
         }
+    }
+
+    /// A table up to its first connections. The kernel lists all listening sockets before them
+    /// (proc_net_tcp.rst), and a busy server has a line for each of its clients.
+    private static func start(of path: String) -> Data {
+        var table = Data()
+        let file = FileHandle(forReadingAtPath: path)
+        while let piece = try? file?.read(upToCount: 4_096), !piece.isEmpty {
+            table += piece
+            let wholeLines = piece.split(separator: UInt8(ascii: "\n")).dropFirst().dropLast()
+            if wholeLines.last?.contains(" 0A ".utf8) == false { break }
+        }
+        return table
     }
 
     /// The listening ones of a table in the kernel's form, whose first line names the columns.
