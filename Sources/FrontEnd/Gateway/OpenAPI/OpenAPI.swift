@@ -31,9 +31,14 @@ enum OpenAPI {
             let info: JSON = [
                 "title": "Magpie", "version": "1", "description": .string(Self.introduction),
             ]
+            // With these, the document names every route, so `magpie-bench width` can miss none.
+            let others = operations.filter { $0.id == nil }.map {
+                JSON.string("\($0.method.rawValue) \($0.template)")
+            }
             let document: JSON = [
                 "openapi": "3.1.0", "info": info, "servers": .array([["url": .string(server)]]),
                 "paths": written.paths, "components": written.components,
+                "x-undescribed": .array(others),
             ]
             return document.text
         }
