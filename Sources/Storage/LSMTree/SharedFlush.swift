@@ -39,7 +39,13 @@ final class SharedFlush: Sendable {
                     if tables == nil { state.outcome.isWhole = false }
                 }
             } catch {
-                state.withLock { ($0.outcome.isWhole, $0.outcome.failure) = (false, error) }
+                state.withLock { state in
+                    state.outcome.isWhole = false
+                    // A full disk is waited out, so it must not hide another lane's failed sync.
+                    if state.outcome.failure == nil || TreeError(error).shortage == nil {
+                        state.outcome.failure = error
+                    }
+                }
             }
         }
     }
