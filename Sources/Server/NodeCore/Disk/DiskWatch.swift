@@ -191,7 +191,8 @@ package final class DiskWatch: @unchecked Sendable {
         }
         guard isDue else { return }
         notice("the disk is short of room, so what was erased is purged from the tables now")
-        store.purge(reserveBytes: policy.softBytes / 8)
+        // A small ballast may have freed less than the usual reserve.
+        store.purge(reserveBytes: min(policy.softBytes / 8, report.freeBytes / 2))
     }
 
     /// No threshold could tell in advance: whether uploads fail depends on their sizes.
