@@ -137,7 +137,7 @@ final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
         for user in secondFactors.next(tree.snapshot(), online: onlineUsers) {
             hub.publish(SharedEvent(.closed(.tokenExpired)), to: user)
         }
-        if secondFactors.isUnderWay { store.ticker.wake() }
+        if secondFactors.isUnderWay || reviews.hasSuspended { store.ticker.wake() }
         flow.tick()
         reviews.tick()
         presence.tick()

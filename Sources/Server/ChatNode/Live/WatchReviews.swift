@@ -25,6 +25,7 @@ final class WatchReviews: @unchecked Sendable {
     private var running = 0
     private var doubts = 0
     private var suspended: [SessionEndpoint: (number: Int, review: Review)] = [:]
+    var hasSuspended: Bool { !suspended.isEmpty }
     private var suspensions = 0
     private var seconds = 0
 
