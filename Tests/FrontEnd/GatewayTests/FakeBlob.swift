@@ -38,6 +38,7 @@ final class FakeBlob: BlobPort {
 
     func read(_ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>) {
         node.change { $0.readEnd = max($0.readEnd, range.upperBound) }
+        node.change { $0.lastReadBytes = range.count }
         let isDamaged = range.upperBound > node.seen { $0.damagedFrom }
         let part = Array(bytes[Int(range.lowerBound)..<Int(range.upperBound)])
         Task { answer(isDamaged ? .failure(ServiceError(.internal, "damaged")) : .success(part)) }

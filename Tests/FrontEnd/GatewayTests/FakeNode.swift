@@ -24,6 +24,7 @@ final class FakeNode: SocketPort, Authenticator, UploadsPort, DownloadPort, Expo
         var barrierRefusal: ServiceError?
         var arePagesCached = true
         var cachedReads = 0
+        var lastReadBytes = 0
         var networks: [String] = []
         var searches: [SearchQuery] = []
         var inputs: [String] = []

@@ -1,5 +1,6 @@
 import ChatModel
 import NIOCore
+import Session
 import Testing
 
 @testable import Gateway
@@ -85,6 +86,17 @@ struct FileHandlerTests {
             connection.send(get(link(bytes: 32 << 20)))
             while node.seen({ $0.closedBlobs }) == 0, !Task.isCancelled { await Task.yield() }
             #expect((1..<16 << 20).contains(node.seen { $0.readEnd }))
+            connection.close()
+        }
+    }
+
+    @Test("a file is read page by page while much waits in connections", arguments: [false, true])
+    func smallerPieces(isTight: Bool) async throws {
+        if isTight { node.budget.connections.add(node.budget.connections.bytesMax / 2) }
+        try await withGateway(node: node) { gateway in
+            let connection = try await gateway.connect()
+            #expect(try await connection.request("GET", link(bytes: 1 << 20)).body.count == 1 << 20)
+            #expect(node.seen { $0.lastReadBytes } == (isTight ? 64 : 256) << 10)
             connection.close()
         }
     }

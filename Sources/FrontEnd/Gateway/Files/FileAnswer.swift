@@ -24,14 +24,14 @@ struct FileAnswer: Sendable {
 
         /// The bytes of the next piece. It ends at a multiple of its size, so that later pieces
         /// consist of whole pages.
-        private var next: Range<UInt64> {
-            let size = UInt64(FileAnswer.pieceBytes)
+        private func next(bytesMax: Int) -> Range<UInt64> {
+            let size = UInt64(bytesMax)
             return range.prefix(Int(size - range.lowerBound % size))
         }
 
         /// Reads the next piece straight into its buffer, if that needs no waiting.
         func readIfCached() -> Piece? {
-            let part = next
+            let part = next(bytesMax: FileAnswer.pieceBytes)
             var bytes = ByteBufferAllocator().buffer(capacity: part.count)
             if part.isEmpty { return piece(bytes) }
             let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: part.count) {
@@ -43,8 +43,8 @@ struct FileAnswer: Sendable {
         }
 
         /// Reads the next piece. It is copied on the thread that read it, not on the event loop.
-        func read(answer: @escaping Answer<Piece>) {
-            let part = next
+        func read(bytesMax: Int = FileAnswer.pieceBytes, answer: @escaping Answer<Piece>) {
+            let part = next(bytesMax: bytesMax)
             port.read(part) { result in
                 answer(
                     result.flatMap { bytes in
@@ -64,6 +64,8 @@ struct FileAnswer: Sendable {
 
     /// Bytes handed to the node, or read from it, at a time.
     static let pieceBytes = 256 << 10
+    /// Read at a time while much waits in connections, so that more slow downloads fit the budget.
+    static let pageBytes: Int = 64 << 10
 
     var head: HTTPResponseHead
     let first: Piece

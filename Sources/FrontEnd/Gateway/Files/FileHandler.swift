@@ -230,7 +230,8 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     /// again, so a chain of reads on the loop would hold up the other connections.
     private func read(_ rest: FileAnswer.Rest, on loop: any EventLoop) {
         let bound = NIOLoopBound(self, eventLoop: loop)
-        rest.read { result in
+        let isTight = reception.house?.node?.budget.connections.isTight == true
+        rest.read(bytesMax: isTight ? FileAnswer.pageBytes : FileAnswer.pieceBytes) { result in
             loop.execute {
                 switch result {
                 case .success(let piece): bound.value.proceed(.continuing(piece))
