@@ -356,9 +356,10 @@ folder(
         [
             "Bytes", "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "ShardStore",
             "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
-            "MagpieClient", "SampleText", argumentParser, histogram, nioCore, nioEmbedded, nioPosix,
-            nioSSL,
-        ] + peers.map { .byName(name: $0) }, settings: unoptimizedInTests))
+            "Secrets", "MagpieClient", "EncryptionCore", "SampleText", argumentParser, histogram,
+            nioCore, nioEmbedded, nioHTTP1, nioPosix, nioSSL,
+        ] + peers.map { .byName(name: $0) }, exclude: ["Width/rows.txt"],
+        settings: unoptimizedInTests))
 for peer in peers { folder("Benchmarks", .systemLibrary(name: peer)) }
 
 folder(

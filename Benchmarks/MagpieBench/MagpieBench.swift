@@ -18,7 +18,7 @@ struct MagpieBench: ParsableCommand {
             StorageCommand.self, SearchCommand.self, PresenceCommand.self, BlobsCommand.self,
             OverviewCommand.self, ReplicationCommand.self, ChatCommand.self, FeedsCommand.self,
             GrowthCommand.self, ScaleCommand.self, CostCommand.self, DiskProbeCommand.self,
-            VictimCommand.self,
+            WidthCommand.self, VictimCommand.self,
             SearchDriverCommand.self,
         ])
 }

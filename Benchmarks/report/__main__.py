@@ -17,7 +17,7 @@ def show(options: argparse.Namespace) -> None:
     output = parse(text, str(options.path))
     if options.html or options.plot:
         view = views.run(options.command, output, is_brief=False)
-        for path, content in ((options.html, view.html()), (options.plot, view.pictures[0])):
+        for path, content in ((options.html, view.html()), (options.plot, "".join(view.pictures))):
             if path:
                 path.write_text(content)
     if not options.json:

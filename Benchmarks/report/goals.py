@@ -95,6 +95,8 @@ RATES, SHORT = "*/s for *", "*/s for *|!* 60 s"
 FAULTS = "lost|repeated|unanswered|* in the archive"
 TIME = "processor time"
 DAY = "working day"
+# The rows of `width` that time a whole program, most of which read all data.
+COMMANDS = "magpie *|magpie-dump *|start *|stop"
 NO_ERRORS = Goal("*", "errors", most(), at_most=0, name="refusals and broken connections")
 
 GOALS: dict[str, list[Goal]] = {
@@ -166,6 +168,17 @@ GOALS: dict[str, list[Goal]] = {
         Goal("2,500,000 messages", "rate", over("250,000 messages"), 1 / 1.2),
         Goal("10,000,000 messages", "rate", over("1,000,000 messages"), 1 / 1.2),
         NO_ERRORS,
+    ],
+    "width": [
+        Goal("message with marks *", "time at scale 10", over("message alone"), at_most=2),
+        Goal("history: *", "growth", own(), at_most=1.2, name="growth with one's history"),
+        Goal(
+            f"*|!{COMMANDS.replace('|', '|!')}",
+            "growth beyond bytes",
+            own(),
+            at_most=1.2,
+            name="growth of any request, beyond that of its bytes",
+        ),
     ],
     "scale": [
         Goal("6 nodes", f"{TIME}|stored", over("3 nodes"), at_most=0.65),

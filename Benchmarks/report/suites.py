@@ -4,7 +4,7 @@ import math
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from statistics import geometric_mean
+from statistics import geometric_mean, median
 
 from . import goals
 from .figures import (
@@ -16,15 +16,21 @@ from .figures import (
     by_metric,
     by_size,
     centre,
+    distinct,
+    divided,
     find,
+    matches,
     middle,
     number,
     select,
     spread,
 )
-from .goals import CLASSES, DAY, RATES, TABLES, TIME, WRITTEN
+from .goals import CLASSES, COMMANDS, DAY, RATES, TABLES, TIME, WRITTEN
 
 MINUTE = "10,000/s for 60 s"
+ENGINES = ("magpie", "baseline")
+# The rows of `width` that its page always shows.
+DAILY = "message *|search with *|inbox*|history: *|* after *"
 ORDERS = {
     "newest-10": "newest 10",
     "newest-50": "newest 50",
@@ -45,6 +51,8 @@ class Figures:
     listed: str = "*"
     # Counts do not vary as times do, so a terminal shows all their digits.
     is_exact: bool = False
+    # The tables of a terminal by their titles, if a line for each figure would be too many.
+    digest: dict[str, Table] = field(default_factory=dict)
     verdicts: list[goals.Verdict] = field(default_factory=list)
 
 
@@ -185,6 +193,46 @@ def chat(rows: list[Row]) -> Figures:
     )
 
 
+def width(rows: list[Row]) -> Figures:
+    found = {(row.workload, row.metric): row for row in rows}
+    names = distinct(row.workload for row in rows)
+    times = distinct(row.metric for row in rows if row.unit == "µs") or ["time"]
+    metrics = times + ["growth", "growth beyond bytes"] * (len(times) > 1)
+    baselines = times * any(row.of("baseline") for row in rows)
+
+    def cell(name: str, metric: str) -> Row:
+        return found.get((name, metric), Row(name, metric, ""))
+
+    def table(chosen: list[str]) -> Table:
+        head = [f"{one}, µs" if one in times else one for one in metrics]
+        head += [f"over the baseline{one.removeprefix('time')}" for one in baselines]
+        cells = [
+            [name]
+            + [centre(cell(name, one).of()) for one in metrics]
+            + [number(divided(*map(cell(name, one).of, ENGINES))[1]) for one in baselines]
+            for name in chosen
+        ]
+        return Table(["Row", *map(str.capitalize, head)], cells)
+
+    def worst(metric: str, are_commands: bool) -> Table:
+        own = [one for one in names if matches(one, COMMANDS) == are_commands]
+        own = [one for one in own if cell(one, metric).of()]
+        return table(sorted(own, key=lambda one: -median(cell(one, metric).of()))[:10])
+
+    daily = table([name for name in names if matches(name, DAILY)])
+    growth, cost = worst("growth beyond bytes", False), worst(times[-1], False)
+    commands = worst(times[-1], True)
+    return Figures(
+        tables={"daily": daily, "growth": growth, "cost": cost, "commands": commands},
+        digest={
+            "All rows": table(names),
+            "The commands that cost most": commands,
+            "The requests that cost most": cost,
+            "The requests that grow most": growth,
+        },
+    )
+
+
 def sized(key: str, metrics: str) -> Callable[[list[Row]], Figures]:
     return lambda rows: Figures(tables={key: by_size(select(rows, "*", metrics))})
 
@@ -198,6 +246,7 @@ SIZED = {
 SUITES: dict[str, Callable[[list[Row]], Figures]] = {
     **{suite.__name__: suite for suite in (storage, search, presence, blobs, replication, chat)},
     **SIZED,
+    "width": width,
     "cost": lambda rows: Figures({}, {"counts": by_metric(rows)}, is_exact=True),
 }
 

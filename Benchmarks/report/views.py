@@ -74,6 +74,9 @@ def run(suite: str, output: Output, is_brief: bool) -> View:
     rows = collect(output.records)
     figures = suites.figures(suite, rows)
     groups = compared(figures)
+    title, judged = f"Magpie: the {suite} benchmark", {"Goals": goals.table(figures.verdicts)}
+    if figures.digest:
+        return View(title, figures.digest | judged, [suites.tally([figures]), *output.notes], [])
     if suite in suites.SIZED:
         everything, legend, drawn = by_size(rows), SIZE_LEGEND, beside_first_size(rows)
     else:
@@ -84,8 +87,8 @@ def run(suite: str, output: Output, is_brief: bool) -> View:
         legend, drawn = LEGEND, groups
     tables = {"All figures": everything} | {group.title: group.table() for group in groups}
     return View(
-        f"Magpie: the {suite} benchmark",
-        tables | {"Goals": goals.table(figures.verdicts)},
+        title,
+        tables | judged,
         [suites.tally([figures]), legend, *output.notes],
         [plots.details(drawn)],
     )

@@ -174,6 +174,7 @@ enum House {
             "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
             "MagpieClient", "ArgumentParser", "CLevelDB", "CRocksDB", "Foundation", "Glibc",
             "Histogram", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOSSL", "SampleText",
+            "Secrets", "EncryptionCore", "NIOHTTP1",
         ],
     ]
 

@@ -53,7 +53,7 @@ def publish(options: argparse.Namespace, results: Results, steps: list[plan.Step
     scratch = ROOT / ".build-results/scratch"
     scratch.mkdir(parents=True, exist_ok=True)
     # These are copies, because a build for tests would replace the programs in the middle.
-    for name in ("magpie", "magpie-bench"):
+    for name in ("magpie", "magpie-bench", "magpie-dump"):
         (scratch / name).unlink(missing_ok=True)
         shutil.copy(options.programs / name, scratch)
     origin = Origin(machine.output(scratch / "magpie", "--version"), commit, code, description)

@@ -121,6 +121,7 @@ COMMANDS = [
     ),
     Command("growth", "lists", "feeds", "--conversations 10,100", 20),
     Command("growth", "messages", "growth", "--messages 2500,25000 --window 5000", 100),
+    Command("width", "rows", f"width {CORPUS}", "--scales 1,2 --only ^message", 240),
     Command("scale", "nodes", "scale", "--messages 5000", 100),
     # Counts do not vary as times do.
     Command("cost", "instructions", "cost", "--only batch --encoding json", 80, rounds=1),

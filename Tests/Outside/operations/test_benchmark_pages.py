@@ -68,6 +68,7 @@ class Checkout:
             shutil.copytree(ROOT / "Benchmarks" / name, root / "Benchmarks" / name)
         self.write("bin/magpie-bench", STAND_IN)
         self.write("bin/magpie", "#!/bin/sh\necho 9.9.9\n")
+        self.write("bin/magpie-dump", "#!/bin/sh\n")
         self.write("bin/swift", "#!/bin/sh\necho Swift version 6.3\n")
         self.write("engines", ENGINES)
         slow = {"magpie": [700, 800, 950], "valkey": [200]}
@@ -138,6 +139,11 @@ def test_a_loss_reaches_its_page_and_the_readme_and_an_edit_is_noticed(checkout)
     assert outcome.returncode == 1 and "presence.md" in outcome.stderr
     assert bench(checkout.root, "draw", "--trial").returncode == 0
     assert row in page.read_text()
+
+    (page.parent / "results/presence.jsonl.gz").unlink()
+    assert bench(checkout.root, "draw", "--check", "--trial").returncode == 1
+    assert bench(checkout.root, "draw", "--trial").returncode == 0
+    assert "This page is not measured." in page.read_text()
 
     shutil.rmtree(page.parent / "results")
     assert "There is no result" in bench(checkout.root, "draw", "--check", "--trial").stderr
@@ -325,6 +331,31 @@ def test_sizes_are_compared_with_the_first(tmp_path):
     assert "| stored | B | 300 | 150 | 0.500 |" in lines
     assert "| 6 nodes: stored, over that of 3 nodes | met | ≤ 0.65 | 0.500 |" in lines
     assert "2.00 win" in plot.read_text()
+
+
+def test_width_ranks_requests_by_the_growth_that_their_bytes_do_not_explain(tmp_path):
+    metrics = [("time at scale 1", "µs"), ("time at scale 10", "µs")]
+    metrics += [("growth", "×"), ("growth beyond bytes", "×")]
+    found = {
+        "GET /long": [100, 900, 9, 1],
+        "GET /scan": [100, 300, 3, 3],
+        "magpie export": [100, 1000, 10, 10],
+    }
+    text = "".join(
+        records("width", name, metric, unit, magpie=[value])
+        for name, values in found.items()
+        for (metric, unit), value in zip(metrics, values)
+    )
+    text += records("width", "GET /scan", "time at scale 10", "µs", baseline=[600])
+    (tmp_path / "width.jsonl").write_text(text)
+    _, lines = render("width", tmp_path / "width.jsonl")
+    growing = lines[lines.index("The requests that grow most") + 4 :][:3]
+    assert growing == [
+        "| GET /scan | 100 | 300 | 3.00 | 3.00 | – | 0.500 |",
+        "| GET /long | 100 | 900 | 9.00 | 1.00 | – | – |",
+        "",
+    ]
+    assert any(line.endswith("≤ 1.2 | 3.00 (missed in 1 of 2) |") for line in lines)
 
 
 @pytest.mark.parametrize("end", ["\n", "\r\n"])
