@@ -79,11 +79,11 @@ private final class NotedLink: Link, DayLink {
 }
 
 @Suite struct DayClientTests {
-    private let loop = EmbeddedEventLoop()
     private let link = NotedLink { _ in }
 
     @Test("Entries of one pause share a mark, which says read only once the conversation is open")
     func marks() {
+        let loop = EmbeddedEventLoop()
         let client = DayClient(person: 0, day: day, on: loop)
         client.attach(link)
         client.advance(7, to: 1)
@@ -104,6 +104,7 @@ private final class NotedLink: Link, DayLink {
 
     @Test("Marks that were due while offline leave with the next connection")
     func offline() {
+        let loop = EmbeddedEventLoop()
         let client = DayClient(person: 0, day: day, on: loop)
         client.attach(link)
         link.close()
@@ -116,6 +117,7 @@ private final class NotedLink: Link, DayLink {
 
     @Test("A message that comes again in a page is no news, and gets one reaction")
     func repeats() throws {
+        let loop = EmbeddedEventLoop()
         let number = try #require((1..<1_000).first { day.message($0).reactor != nil })
         let client = DayClient(
             person: try #require(day.message(number).reactor), day: day, on: loop)
