@@ -122,7 +122,7 @@ enum MediaRoutes {
                 var piece = first
                 try await writer.write(piece.bytes)
                 while let rest = piece.rest {
-                    piece = try await answer(rest.read)
+                    piece = try await answer { rest.read(answer: $0) }
                     try await writer.write(piece.bytes)
                 }
             }
