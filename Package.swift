@@ -444,7 +444,7 @@ folder(
         "Gateway",
         [
             "Bytes", "Secrets", "ChatModel", "FanOut", "Session", "WebSocketCodec", "WireProtocol",
-            "Routing", "MagpieServer", logging, nioCore, nioEmbedded, nioHTTP1, nioPosix, nioSSL,
+            "Routing", "MagpieServer", logging, nioCore, nioHTTP1, nioPosix, nioSSL,
         ]),
     tests(
         "ACME", ["CCrypto", "Bytes", "Platform", "Secrets", logging, nioCore, nioHTTP1, nioPosix]))

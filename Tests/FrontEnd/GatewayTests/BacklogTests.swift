@@ -1,7 +1,7 @@
 import ChatModel
 import FanOut
 import NIOCore
-import NIOEmbedded
+import NIOPosix
 import Session
 import Synchronization
 import Testing
@@ -12,7 +12,8 @@ import WebSocketCodec
 /// What waits in connections, and what becomes of those who cause it.
 @Suite(.timeLimit(.minutes(2)))
 struct BacklogTests {
-    private final class Connection: ConnectionBacklogs.Holder {
+    // The test and the event loop take turns with it.
+    private final class Connection: ConnectionBacklogs.Holder, @unchecked Sendable {
         var entry: ConnectionBacklogs.Entry?
         var backlog: ConnectionBacklogs.Backlog = (0, 0)
         var isClosed = false
@@ -47,24 +48,28 @@ struct BacklogTests {
     }
 
     @Test("Those who have gone longest without progress are closed, until the rest fit")
-    func order() {
-        let (budget, loop) = (BacklogBudget(bytes: 2_000), EmbeddedEventLoop())
+    func order() async throws {
+        let budget = BacklogBudget(bytes: 2_000)
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
         let list = ConnectionBacklogs(budget, shortage: Shortage("", logger: .silent))
         let connections = (0..<5).map { _ in Connection() }
-        func note(_ number: Int, bytes: Int, progress: Int = 0) {
+        func note(_ number: Int, bytes: Int, progress: Int = 0) async throws {
             connections[number].backlog = (bytes, progress)
-            list.note((bytes, progress), of: connections[number], on: loop)
-            loop.run()
+            try await loop.submit {
+                list.note((bytes, progress), of: connections[number], on: loop)
+            }.get()
+            // Each connection that is looked at takes one job of the loop.
+            for _ in connections { try await loop.submit {}.get() }
         }
-        for number in 0..<4 { note(number, bytes: 250) }
+        for number in 0..<4 { try await note(number, bytes: 250) }
         #expect(budget.connections.bytes == 1_000 && !connections.contains { $0.isClosed })
-        note(0, bytes: 250, progress: 1)
+        try await note(0, bytes: 250, progress: 1)
         // The list has not heard that this one has moved on.
         connections[1].backlog.progress = 1
-        note(4, bytes: 250)
+        try await note(4, bytes: 250)
         #expect(connections.map(\.isClosed) == [false, false, true, false, false])
         #expect(budget.connections.bytes == 1_000)
-        for number in 0..<5 { note(number, bytes: 0) }
+        for number in 0..<5 { try await note(number, bytes: 0) }
         #expect(budget.connections.bytes == 0 && connections.allSatisfy { $0.entry == nil })
     }
 
@@ -138,25 +143,25 @@ struct BacklogTests {
     }
 
     @Test("Long events that an event loop cannot take are dropped, and short ones are not")
-    func longEvents() {
-        let (node, events) = (FakeNode(budgetBytes: 1 << 20), EmbeddedEventLoop())
+    func longEvents() async throws {
+        let node = FakeNode(budgetBytes: 1 << 20)
+        let events = MultiThreadedEventLoopGroup.singleton.next()
         let loop = SocketLoop(
             eventLoop: events, node: node, host: FakeHost(),
             configuration: GatewayConfiguration(host: "localhost", port: 0),
             audit: Audit(logger: .silent, clock: { 0 }),
             backlogs: ConnectionBacklogs(node.budget, shortage: Shortage("", logger: .silent)))
-        func deliver(_ entry: Entry) {
-            let delivery = Delivery(event: SharedEvent(.frame(.entry(entry))), slots: [1])
-            loop.deliver(Array(repeating: delivery, count: 100))
+        let entries = [FakeNode.longEntry(1), FakeNode.entry(2, MessageContent(text: "short"))]
+        let batch = entries.flatMap {
+            Array(
+                repeating: Delivery(event: SharedEvent(.frame(.entry($0))), slots: [1]), count: 100)
         }
-        deliver(FakeNode.longEntry(1))
-        deliver(FakeNode.entry(2, MessageContent(text: "short")))
-        // 33 of them fill 512 KiB.
-        #expect(loop.figures.eventsDropped == 67)
-        events.run()
-        deliver(FakeNode.longEntry(3))
-        #expect(loop.figures.eventsDropped == 2 * 67)
-        events.run()
+        for round in 1...2 as ClosedRange<UInt64> {
+            loop.deliver(batch)
+            // 33 of the long ones fill 512 KiB.
+            #expect(loop.figures.eventsDropped == round * 67)
+            try await events.submit {}.get()
+        }
     }
 
     @Test("A full server answers probes and operators, also behind silent connections")

@@ -32,7 +32,7 @@ struct DictionarySpillTests {
         #expect(spilled.count - (spill?.count ?? 0) < DictionarySpill.pieceBytes)
         #expect(files.paths.count == 2)
         spill = nil
-        #expect(files.paths == ["/segment"])
+        #expect(files.paths == ["segment"])
         let isSame = try spilled == segment(SimulatedFileSystem(), nil)
         #expect(isSame)
     }
