@@ -93,10 +93,11 @@ def _await_change(
     while True:
         while not select.select([proxy], [], [], 0.1)[0]:
             assert command.poll() is None, f"it asked for no change: {command.communicate()[0]}"
-        # The command opens a connection for each request.
         with proxy.accept()[0] as caller, caller.makefile("rb") as stream:
             request = stream.readline()
             headers = http.client.parse_headers(stream)
+            # This proxy takes one request a connection, and says so to both ends.
+            headers["connection"] = "close"
             request += "".join(f"{name}: {text}\r\n" for name, text in headers.items()).encode()
             body = stream.read(int(headers.get("content-length", 0)))
             request += b"\r\n" + body
@@ -104,7 +105,8 @@ def _await_change(
             if not request.startswith(b"GET ") and not body.startswith(b"GET "):
                 yield request
                 return
-            caller.sendall(_exchange(node, request))
+            answer = _exchange(node, request)
+            caller.sendall(answer.replace(b"\r\n", b"\r\nconnection: close\r\n", 1))
 
 
 def _exchange(node: Node, request: bytes) -> bytes:
