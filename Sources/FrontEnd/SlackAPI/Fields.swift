@@ -5,7 +5,7 @@ struct Fields: JSONWritable, ExpressibleByDictionaryLiteral {
     private var object: JSONObject
 
     init(dictionaryLiteral fields: (String, (any JSONWritable)?)...) {
-        object = JSONObject(members: fields.compactMap { name, value in value.map { (name, $0) } })
+        object = JSONObject(present: fields)
     }
 
     /// With the fields of another, which win.
@@ -15,8 +15,9 @@ struct Fields: JSONWritable, ExpressibleByDictionaryLiteral {
         return all
     }
 
-    var jsonText: String { object.jsonText }
-    var json: [UInt8] { Array(jsonText.utf8) }
+    func writeJSON(to json: inout [UInt8]) { object.writeJSON(to: &json) }
+
+    var json: [UInt8] { jsonBytes }
 
     /// The fields that are texts, by name.
     var texts: [(name: String, value: String)] {

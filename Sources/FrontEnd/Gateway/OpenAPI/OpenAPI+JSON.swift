@@ -4,7 +4,6 @@ extension OpenAPI {
     /// A JSON value as its text, so that the generated schemas go into the document unparsed.
     struct JSON: JSONWritable, ExpressibleByStringLiteral, ExpressibleByDictionaryLiteral {
         let text: String
-        var jsonText: String { text }
 
         init(text: String) { self.text = text }
 
@@ -12,9 +11,10 @@ extension OpenAPI {
 
         /// An object in the order given. Members that are nil are left out.
         init(dictionaryLiteral members: (String, JSON?)...) {
-            let present = members.compactMap { name, value in value.map { (name, $0) } }
-            text = JSONObject(members: present).jsonText
+            text = JSONObject(present: members.map { ($0.0, $0.1) }).jsonText
         }
+
+        func writeJSON(to json: inout [UInt8]) { json += text.utf8 }
 
         /// An object in the order of its names.
         static func object(_ members: [String: JSON]) -> JSON {
