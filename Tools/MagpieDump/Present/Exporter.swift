@@ -65,7 +65,8 @@ struct Exporter {
             do {
                 let page = try queries.exports.exportMessages(
                     of: id, for: reader, after: seq, limit: limit)
-                write(try page.messages.map(line).joined())
+                let lines = try queries.exports.exportLines(page.messages)
+                write(zip(lines, page.messages).map(marked).joined())
                 (last, limit) = (page.last, min(limit * 2, pageMax))
             } catch {
                 if limit == 1 {
@@ -90,8 +91,7 @@ struct Exporter {
         return found
     }
 
-    private func line(_ message: ExportedMessage) throws -> String {
-        let line = try rows.queries.exports.exportLine(message)
+    private func marked(_ line: String, of message: ExportedMessage) -> String {
         guard unsure.contains(KeySchema.entry(message.entry.conversation, message.entry.seq)) else {
             return line
         }

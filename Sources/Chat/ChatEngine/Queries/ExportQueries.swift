@@ -17,10 +17,12 @@ package struct ReactionCursor: Sendable {
 package struct ExportQueries<View: RowView>: FeatureQueries {
     let chat: ChatQueries<View>
 
-    /// The conversations that a user belongs or belonged to.
-    package func conversations(ever user: UserID) throws -> [ConversationID] {
+    /// The conversations that a user belongs or belonged to, ascending by id.
+    package func conversations(
+        ever user: UserID, after last: ConversationID? = nil, limit: Int = .max
+    ) throws -> [ConversationID] {
         var all: [ConversationID] = []
-        try chat.list.scanList(of: user, limit: .max) { conversation, _ in
+        try chat.list.scanList(of: user, after: last, limit: limit) { conversation, _ in
             all.append(conversation)
             return true
         }
@@ -41,11 +43,11 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
         }
         let pair = head.kind == .direct ? try view.audience(conversation).members : []
         let names = try pair.compactMap { try chat.user($0)?.displayName }.joined(separator: ", ")
-        let line = object([
-            "type": text("conversation"), "id": text(conversation), "kind": text(head.kind),
-            "title": text(title), "description": text(profile.description ?? ""),
+        let first = line([
+            "type": "conversation", "id": conversation.description, "kind": "\(head.kind)",
+            "title": title, "description": profile.description ?? "",
         ])
-        return (line + "\n", head.kind == .direct ? names : title)
+        return (first, head.kind == .direct ? names : title)
     }
 
     /// A line for each of the next members, and who comes after them.
@@ -58,10 +60,7 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
             if left == 0 {
                 next = id
             } else if row.left == nil {
-                lines += object([
-                    "type": text("member"), "user": try person(id), "role": text(row.role),
-                ])
-                lines += "\n"
+                lines += line(["type": "member", "user": try person(id), "role": "\(row.role)"])
             }
             left -= 1
             return next == nil
@@ -92,30 +91,33 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
         return (messages ?? [], found?.hasMoreAfter == true ? found?.entries.last?.seq : nil)
     }
 
-    /// The line of a message.
-    package func exportLine(_ exported: ExportedMessage) throws -> String {
-        let (entry, message, isPinned) = exported
-        let (content, isEncrypted) = (message.content, message.content.isEncrypted)
-        let files = content.media.enumerated().map { place, file in
-            object([
-                "path": text(file.exportPath(seq: entry.seq, place: place)),
-                "name": text(file.name),
-                "mediaType": text(file.type), "size": "\(file.size)",
+    /// A line for each message of a page. The people whom they name are read once.
+    package func exportLines(_ messages: [ExportedMessage]) throws -> [String] {
+        var people: [UserID: JSONObject] = [:]
+        return try messages.map { entry, message, isPinned in
+            let (content, isEncrypted) = (message.content, message.content.isEncrypted)
+            let files = content.media.enumerated().map { place, file -> JSONObject in
+                [
+                    "path": file.exportPath(seq: entry.seq, place: place), "name": file.name,
+                    "mediaType": file.type, "size": file.size,
+                ]
+            }
+            let reactions = message.reactions.map { reaction -> JSONObject in
+                ["emoji": reaction.emoji, "count": reaction.count]
+            }
+            let author = try person(entry.from, among: &people)
+            let mentions = try content.mentions.map { try person($0, among: &people) }
+            let editedAt: String? = message.editedAtMs.map { UTCTime(ms: $0).iso }
+            let text: String? = isEncrypted ? nil : content.text
+            return line([
+                "type": "message", "seq": entry.seq, "at": UTCTime(ms: entry.atMs).iso,
+                "from": author, "text": text, "encrypted": flag(isEncrypted), "editedAt": editedAt,
+                "replyTo": content.replyTo, "thread": content.thread?.root,
+                "alsoInConversation": flag(content.thread?.isAlsoInConversation == true),
+                "mentions": list(mentions), "files": list(files), "reactions": list(reactions),
+                "pinned": flag(isPinned),
             ])
         }
-        let reactions = message.reactions.map {
-            object(["emoji": text($0.emoji), "count": "\($0.count)"])
-        }
-        return object([
-            "type": text("message"), "seq": "\(entry.seq)", "at": time(entry.atMs),
-            "from": try person(entry.from), "text": isEncrypted ? nil : text(content.text),
-            "encrypted": isEncrypted ? "true" : nil,
-            "editedAt": message.editedAtMs.map(time), "replyTo": content.replyTo.map { "\($0)" },
-            "thread": content.thread.map { "\($0.root)" },
-            "alsoInConversation": content.thread?.isAlsoInConversation == true ? "true" : nil,
-            "mentions": list(try content.mentions.map(person)), "files": list(files),
-            "reactions": list(reactions), "pinned": isPinned ? "true" : nil,
-        ]) + "\n"
     }
 
     /// A line for each of the next reactions to messages up to `lastSeq`, and where to go on. They
@@ -150,13 +152,11 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
             try sight.map { try showsReactions(to: seq, $0) } ?? true
         }
         try chat.prefetch(in: conversation, found.map(\.seq), isShown)
+        var people: [UserID: JSONObject] = [:]
         for (seq, id, row) in found where try isShown(seq) {
-            let user = try person(id)
+            let user = try person(id, among: &people)
             for emoji in row.emoji {
-                lines += object([
-                    "type": text("reaction"), "seq": "\(seq)", "emoji": text(emoji), "user": user,
-                ])
-                lines += "\n"
+                lines += line(["type": "reaction", "seq": seq, "emoji": emoji, "user": user])
             }
         }
         return (lines, next)
@@ -188,63 +188,62 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
     package func exportPeople(
         for reader: UserID?, cursor: String?
     ) throws -> (lines: String, cursor: String?) {
-        func line(_ type: String, _ user: UserID) throws -> String {
-            object(["type": text(type), "user": try person(user)]) + "\n"
+        func naming(_ type: String, _ user: UserID) throws -> String {
+            line(["type": type, "user": try person(user)])
         }
         var listing = Listing(cursor: cursor, limit: limits.pageMax)
         guard let reader else {
             let page = try chat.accounts(listing)
-            return (try page.items.map { try line("account", $0.user.id) }.joined(), page.cursor)
+            return (try page.items.map { try naming("account", $0.user.id) }.joined(), page.cursor)
         }
-        var lines = object([
-            "type": text("account"), "user": try person(reader),
-            "picture": try exportPicture(of: reader).map { text($0.path) },
+        var lines = line([
+            "type": "account", "user": try person(reader),
+            "picture": try exportPicture(of: reader)?.path,
         ])
-        lines += "\n"
         for device in try chat.devices(reader) {
-            lines += object([
-                "type": text("device"), "name": text(device.name),
-                "since": time(device.createdAtMs),
-            ])
-            lines += "\n"
+            let since = UTCTime(ms: device.createdAtMs).iso
+            lines += line(["type": "device", "name": device.name, "since": since])
         }
         repeat {
             let page = try chat.relations.friends(of: reader, listing)
             if page.isPartial { throw RemoteError.silent }
             for friend in page.items where friend.state == .friends {
-                lines += try line("friend", friend.user)
+                lines += try naming("friend", friend.user)
             }
             listing.cursor = page.cursor
         } while listing.cursor != nil
         repeat {
             let page = try chat.relations.blocks(of: reader, listing)
             if page.isPartial { throw RemoteError.silent }
-            for blocked in page.items { lines += try line("blocked", blocked.id) }
+            for blocked in page.items { lines += try naming("blocked", blocked.id) }
             listing.cursor = page.cursor
         } while listing.cursor != nil
         return (lines, nil)
     }
 
-    private func person(_ id: UserID) throws -> String {
+    private func person(_ id: UserID) throws -> JSONObject {
         let user = try chat.user(id)
-        return object([
-            "id": text(id), "username": text(user?.username ?? ""),
-            "name": text(user?.displayName ?? ""),
-        ])
+        let (username, name) = (user?.username ?? "", user?.displayName ?? "")
+        return ["id": id.description, "username": username, "name": name]
     }
 
-    private func object(_ members: KeyValuePairs<String, String?>) -> String {
-        let pairs = members.compactMap { key, value in value.map { "\"\(key)\":\($0)" } }
-        return "{\(pairs.joined(separator: ","))}"
+    private func person(_ id: UserID, among known: inout [UserID: JSONObject]) throws -> JSONObject
+    {
+        if let person = known[id] { return person }
+        let found = try person(id)
+        known[id] = found
+        return found
     }
 
-    private func list(_ items: [String]) -> String? {
-        items.isEmpty ? nil : "[\(items.joined(separator: ","))]"
+    private func line(_ object: JSONObject) -> String {
+        var json = object.jsonBytes
+        json.append(UInt8(ascii: "\n"))
+        return String(decoding: json, as: UTF8.self)
     }
 
-    private func text(_ value: some Any) -> String { JSONText.quoted("\(value)") }
+    private func list(_ items: [JSONObject]) -> [JSONObject]? { items.isEmpty ? nil : items }
 
-    private func time(_ ms: Milliseconds) -> String { text(UTCTime(ms: ms).iso) }
+    private func flag(_ isSet: Bool) -> Bool? { isSet ? true : nil }
 }
 
 extension MediaReference {

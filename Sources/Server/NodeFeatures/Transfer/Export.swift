@@ -41,6 +41,8 @@ final class Export: ExportStream, @unchecked Sendable {
     private var folder = ""
     /// The last message in the lines of this conversation.
     private var lastSeq: EntrySequence = 0
+    /// The first and the last of its messages that have files.
+    private var fileSeqs: (first: EntrySequence, last: EntrySequence) = (.max, 0)
     private var files: ArraySlice<(path: String, record: BlobRecord, atMs: Milliseconds)> = []
     private var offset: UInt64 = 0
     private var missing = ""
@@ -130,24 +132,28 @@ final class Export: ExportStream, @unchecked Sendable {
             return write(page.lines)
         case .messages(let id, let seq):
             let page = try queries.exports.exportMessages(of: id, for: reader, after: seq)
+            let lines = try queries.exports.exportLines(page.messages)
             lastSeq = page.messages.last?.entry.seq ?? lastSeq
+            for (entry, message, _) in page.messages where !message.content.media.isEmpty {
+                fileSeqs = (min(fileSeqs.first, entry.seq), entry.seq)
+            }
             stage =
                 page.last.map { .messages(id, after: $0) }
                 ?? .reactions(id, from: nil, isBegun: false)
-            return write(try page.messages.map(queries.exports.exportLine).joined())
-                + (page.last == nil ? zip.end() : [])
+            return write(lines.joined()) + (page.last == nil ? zip.end() : [])
         case .reactions(let id, let cursor, let wasBegun):
             let page = try queries.exports.exportReactions(
                 in: id, for: reader, upTo: lastSeq, from: cursor)
             let isBegun = wasBegun || !page.lines.isEmpty
             stage =
-                page.next.map { .reactions(id, from: $0, isBegun: isBegun) } ?? .files(id, after: 0)
+                page.next.map { .reactions(id, from: $0, isBegun: isBegun) }
+                ?? .files(id, after: fileSeqs.first - 1)
             guard isBegun else { return [] }
             let start = wasBegun ? [] : zip.begin(name: folder + "reactions.jsonl", atMs: atMs)
             return start + write(page.lines) + (page.next == nil ? zip.end() : [])
-        case .files(let id, let seq?) where seq < lastSeq:
+        case .files(let id, let seq?) where seq < fileSeqs.last:
             let page = try queries.exports.exportMessages(of: id, for: reader, after: seq)
-            try queueFiles(of: page.messages.filter { $0.entry.seq <= lastSeq }, queries)
+            try queueFiles(of: page.messages.filter { $0.entry.seq <= fileSeqs.last }, queries)
             stage = .files(id, after: page.last)
             return []
         case .files:
@@ -196,7 +202,7 @@ final class Export: ExportStream, @unchecked Sendable {
         guard let head else { return [] }
         let title = ShownName.fileName(head.name)
         (folder, lastSeq) = ("\(title.isEmpty ? "" : title + " ")\(id)/", 0)
-        stage = .members(id, from: nil)
+        (stage, fileSeqs) = (.members(id, from: nil), (.max, 0))
         let before = draft.isEmpty ? [] : write(draft, as: folder + "draft.txt")
         return before + zip.begin(name: folder + "messages.jsonl", atMs: atMs) + write(head.line)
     }

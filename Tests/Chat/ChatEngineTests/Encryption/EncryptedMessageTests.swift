@@ -81,7 +81,7 @@ import Testing
     @Test mutating func anExportSaysThatAMessageIsEncryptedAndHasNoFiles() throws {
         try world.change(.send(.encrypted(under: 1, media: [file])), by: ann, in: group)
         let messages = try world.ask.exports.exportMessages(of: group, for: bob, after: 3).messages
-        let line = try world.ask.exports.exportLine(try #require(messages.first))
+        let line = try #require(try world.ask.exports.exportLines(messages).first)
         #expect(line.hasSuffix(#"},"encrypted":true}"# + "\n") && !line.contains(#""text""#))
         #expect(messages.first?.message.content.media == [])
     }
