@@ -25,10 +25,10 @@ extension ListQueries {
     ) throws {
         let owners = shards.owners(of: .conversations).filter { chat.scope?.contains($0) ?? true }
         try chat.prefetch(owners.filter { !chat.isLocal($0) }) {
-            var reader = JoinedReader(user, in: [$0], of: shards, after: last)
+            var reader = JoinedReader(user, in: [$0], of: shards, after: last, limit: limit)
             return try reader.next(upTo: nil, in: view)
         }
-        var joined = JoinedReader(user, in: owners, of: shards, after: last)
+        var joined = JoinedReader(user, in: owners, of: shards, after: last, limit: limit)
         var left = limit
         func visit(_ conversation: ConversationID, _ row: ListRow) throws {
             left = try body(conversation, row) ? left - 1 : 0
@@ -50,15 +50,18 @@ extension ListQueries {
 
 /// Reads a user's rows of ``ShardTable/joined`` in order, a page at a time.
 private struct JoinedReader {
-    private static let pageMax = 256
-
+    private let pageMax: Int
     private let user: UserID
     private let map: ShardMap
     private var shards: ArraySlice<UInt32>
     private var last: ConversationID?
     private var page: ArraySlice<ConversationID> = []
 
-    init(_ user: UserID, in owners: [UInt32], of map: ShardMap, after last: ConversationID?) {
+    init(
+        _ user: UserID, in owners: [UInt32], of map: ShardMap, after last: ConversationID?,
+        limit: Int
+    ) {
+        pageMax = min(max(limit, 1), 256)
         (self.user, self.map, self.last) = (user, map, last)
         shards = owners[...]
     }
@@ -72,12 +75,12 @@ private struct JoinedReader {
                     from: ShardTable.joined.key(user.bytes + (last?.bytes ?? []) + [0], in: prefix),
                     to: ShardTable.joined.key(
                         user.bytes + repeatElement(0xFF, count: 17), in: prefix),
-                    limit: Self.pageMax)
+                    limit: pageMax)
                 found += rows.map(\.id)
             }
-            page = found.sorted().prefix(Self.pageMax)
+            page = found.sorted().prefix(pageMax)
             last = page.last ?? last
-            if page.count < Self.pageMax { shards.removeFirst() }
+            if page.count < pageMax { shards.removeFirst() }
         }
         guard let first = page.first, first <= end ?? first else { return nil }
         return page.removeFirst()

@@ -30,22 +30,40 @@ extension ChatQueries {
             else { return false }
             return known.joinedSeq <= sight.last
         }
-        func shareOne(of conversations: [ConversationID]) throws -> Bool {
-            try prefetch(conversations, meet)
-            return try conversations.contains(where: meet)
-        }
         let own = try account(asker)
         if case .guest(let group, _) = own.kind { return try meet(in: group) }
         guard own.isRestricted || user.isUnclaimed && !own.isOperator else { return true }
         let answering = try narrowed(to: nil).narrowedToAnswering()
-        guard user.isUnclaimed else {
-            return try shareOne(of: answering.exports.conversations(ever: asker))
+        guard user.isUnclaimed else { return try answering.isListed(for: [asker], meet) }
+        // An empty direct conversation is in one list only, and introduces nobody.
+        let haveMet = try answering.isListed(for: [asker, user.id]) {
+            try meet(in: $0) && view.head($0).map { $0.kind == .group || $0.m > 0 } == true
         }
-        let theirs = try answering.exports.conversations(ever: user.id)
-        if try shareOne(of: theirs) { return true }
-        if isSought { return false }
+        if haveMet || isSought { return haveMet }
         // An app that wrote into a private chat is a member of nothing.
-        if theirs.isEmpty { return !hasMetSilence }
-        return try !own.isRestricted && theirs.contains { try view.head($0)?.isOpen == true }
+        if try answering.exports.conversations(ever: user.id, limit: 1).isEmpty {
+            return !hasMetSilence
+        }
+        if own.isRestricted { return false }
+        return try answering.isListed(for: [user.id]) { try view.head($0)?.isOpen == true }
+    }
+
+    /// Whether a conversation passes a test that it can pass only if all these users have it in
+    /// their lists. The lists take turns in growing pages, so the walk ends with the shortest.
+    private func isListed(
+        for users: [UserID], _ passes: (ConversationID) throws -> Bool
+    ) throws -> Bool {
+        var ends = [ConversationID?](repeating: nil, count: users.count)
+        var limit = 8
+        while true {
+            for (index, user) in users.enumerated() {
+                let page = try exports.conversations(ever: user, after: ends[index], limit: limit)
+                try prefetch(page, passes)
+                if try page.contains(where: passes) { return true }
+                if page.count < limit { return false }
+                ends[index] = page.last
+            }
+            limit = min(limit * 4, 2_048)
+        }
     }
 }
