@@ -11,27 +11,22 @@ struct FieldText {
     static func quoted(_ text: String) -> String { text.jsonText }
 
     func words(_ key: DecodedKey) -> String {
-        let owner = key.owner.map { ($0.name == "shard" ? "of shard " : "") + words($0.value) }
-        return ([key.name, owner].compactMap(\.self) + key.parts.compactMap(phrase))
-            .joined(separator: " ")
+        var line = Array(key.name.utf8)
+        line.reserveCapacity(128)
+        if let owner = key.owner {
+            line += (owner.name == "shard" ? " of shard " : " ").utf8
+            write(owner.value, to: &line)
+        }
+        write(key.parts, first: " ", separator: " ", to: &line)
+        return String(decoding: line, as: UTF8.self)
     }
 
     /// A record leaves out its empty lists, and the flags that are not set.
     func words(_ field: RowField) -> String {
-        switch field {
-        case .number(let number): "\(number)"
-        case .signed(let number): "\(number)"
-        case .flag(let isSet): "\(isSet)"
-        case .time(let ms): ms == 0 ? "0" : ms == .max ? "forever" : UTCTime(ms: ms).iso
-        case .id(let id): text?.named(id) ?? id
-        case .word(let word):
-            word.isEmpty || ShownName.cleaned(word) != word ? Self.quoted(word) : word
-        case .text(let written):
-            isShown(written) ? Self.quoted(written) : "<\(written.utf8.count) bytes>"
-        case .secret: "<secret>"
-        case .list(let items): "[" + items.map(words).joined(separator: "; ") + "]"
-        case .record(let members): members.compactMap(phrase).joined(separator: ", ")
-        }
+        var line: [UInt8] = []
+        line.reserveCapacity(256)
+        write(field, to: &line)
+        return String(decoding: line, as: UTF8.self)
     }
 
     func json(_ key: DecodedKey) -> any JSONWritable {
@@ -66,14 +61,55 @@ struct FieldText {
 
     private func isShown(_ written: String) -> Bool { text != nil || written.isEmpty }
 
-    private func phrase(_ member: (name: String, value: RowField)) -> String? {
-        let (name, value) = member
-        switch value {
-        case .flag(let isSet): return isSet ? name : nil
-        case .list(let items) where items.isEmpty: return nil
-        case .record: return "\(name) (\(words(value)))"
-        case .time where name.hasSuffix("Ms"): return "\(name.dropLast(2)) \(words(value))"
-        default: return "\(name) \(words(value))"
+    /// All fields of a row share one buffer, since a scan prints millions of them.
+    private func write(_ field: RowField, to line: inout [UInt8]) {
+        switch field {
+        case .number(let number): line += String(number).utf8
+        case .signed(let number): line += String(number).utf8
+        case .flag(let isSet): line += String(isSet).utf8
+        case .time(let ms):
+            line += (ms == 0 ? "0" : ms == .max ? "forever" : UTCTime(ms: ms).iso).utf8
+        case .id(let id): line += (text?.named(id) ?? id).utf8
+        case .word(let word) where !word.isEmpty && ShownName.cleaned(word) == word:
+            line += word.utf8
+        case .word(let word): word.writeJSON(to: &line)
+        case .text(let written) where isShown(written): written.writeJSON(to: &line)
+        case .text(let written): line += "<\(written.utf8.count) bytes>".utf8
+        case .secret: line += "<secret>".utf8
+        case .list(let items):
+            line += "[".utf8
+            for index in items.indices {
+                if index > 0 { line += "; ".utf8 }
+                write(items[index], to: &line)
+            }
+            line += "]".utf8
+        case .record(let members): write(members, first: "", separator: ", ", to: &line)
+        }
+    }
+
+    /// The first member that is shown stands behind `first`, and the others behind `separator`.
+    private func write(
+        _ members: [(name: String, value: RowField)], first: String, separator: String,
+        to line: inout [UInt8]
+    ) {
+        var before = first
+        for (name, value) in members {
+            if case .flag(false) = value { continue }
+            if case .list(let items) = value, items.isEmpty { continue }
+            line += before.utf8
+            line += name.utf8
+            before = separator
+            if case .time = value, name.hasSuffix("Ms") { line.removeLast(2) }
+            switch value {
+            case .flag: break
+            case .record:
+                line += " (".utf8
+                write(value, to: &line)
+                line += ")".utf8
+            default:
+                line += " ".utf8
+                write(value, to: &line)
+            }
         }
     }
 

@@ -13,7 +13,8 @@ package enum ShownName {
 
     /// The text without what has no place in it.
     package static func cleaned(_ text: String) -> String {
-        String(String.UnicodeScalarView(text.unicodeScalars.filter(isPlain)))
+        if text.unicodeScalars.allSatisfy(isPlain) { return text }
+        return String(String.UnicodeScalarView(text.unicodeScalars.filter(isPlain)))
     }
 
     /// A name that every file system takes and that leads into no other folder. A long one keeps
@@ -28,6 +29,7 @@ package enum ShownName {
 
     private static func isPlain(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.value {
+        case 0x20..<0x7F: return true
         // What turns the direction of everything behind it.
         case 0x202A...0x202E, 0x2066...0x2069: return false
         default: break

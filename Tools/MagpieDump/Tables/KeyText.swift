@@ -15,11 +15,14 @@ struct KeyText {
     /// A user key: in the words of the chat schema when its keyspace and layout are known, else
     /// hexadecimal.
     func describe(_ key: [UInt8], keyspace: UInt8) -> String {
+        describe(key, keyspace: keyspace, DecodedKey(Keyspace(rawValue: keyspace), key))
+    }
+
+    /// The same for a caller that has decoded the key.
+    func describe(_ key: [UInt8], keyspace: UInt8, _ decoded: DecodedKey?) -> String {
         if !isHex {
             if text != nil, keyspace == Keyspace.store.rawValue { return StoreText.describe(key) }
-            if let decoded = DecodedKey(Keyspace(rawValue: keyspace), key) {
-                return FieldText(text: text).words(decoded)
-            }
+            if let decoded { return FieldText(text: text).words(decoded) }
         }
         return "0x" + hex(key: key, keyspace: keyspace) + (withholds(key, keyspace) ? "…" : "")
     }

@@ -16,16 +16,18 @@ struct RowLine {
     var showsValue: Bool = true
 
     var words: String {
-        let shown = showsValue ? value.map(valueWords) ?? "" : ""
+        let decoded = decode()
+        let shown = showsValue ? value.map { words(of: $0, decoded) } ?? "" : ""
         let number = sequence.map { " #\($0)" } ?? ""
-        return "\(keys.describe(key, keyspace: keyspace))  \(type)\(number)  "
+        return "\(keys.describe(key, keyspace: keyspace, decoded))  \(type)\(number)  "
             + "\(value?.count ?? 0) bytes" + (shown.isEmpty ? "" : "  " + shown)
     }
 
     var json: JSONObject {
+        let decoded = decode()
         var json: JSONObject = [
             "key": keys.hex(key: key, keyspace: keyspace),
-            "words": keys.describe(key, keyspace: keyspace),
+            "words": keys.describe(key, keyspace: keyspace, decoded),
             "sequence": sequence ?? 0, "type": type, "bytes": value?.count ?? 0,
         ]
         if showsValue {
@@ -44,8 +46,9 @@ struct RowLine {
     }
 
     private var type: String { value == nil ? "delete" : "put" }
-    private var decoded: DecodedKey? { DecodedKey(Keyspace(rawValue: keyspace), key) }
     private var fields: FieldText { FieldText(text: keys.text) }
+
+    private func decode() -> DecodedKey? { DecodedKey(Keyspace(rawValue: keyspace), key) }
 
     private func hex(_ value: [UInt8]) -> String? {
         keys.hex(value: value, of: key, keyspace: keyspace)
@@ -55,7 +58,7 @@ struct RowLine {
         value.withUnsafeBytes { keys.text?.describe(keyspace, key: key, value: $0) }
     }
 
-    private func valueWords(_ value: [UInt8]) -> String {
+    private func words(of value: [UInt8], _ decoded: DecodedKey?) -> String {
         if let sentence = sentence(value) { return sentence }
         if keyspace == Keyspace.store.rawValue { return hex(value) ?? "--text shows the value" }
         guard !keys.isHex, let decoded else { return hex(value) ?? "--hex shows the bytes" }

@@ -5,7 +5,8 @@ package struct RowFields: ExpressibleByDictionaryLiteral, FieldConvertible {
     init() {}
 
     package init(dictionaryLiteral fields: (String, (any FieldConvertible)?)...) {
-        members = fields.compactMap { name, value in value.map { (name, $0.asField) } }
+        members.reserveCapacity(fields.count)
+        for case (let name, let value?) in fields { members.append((name, value.asField)) }
     }
 
     package var asField: RowField { .record(members) }
@@ -57,7 +58,8 @@ extension RowField: FieldConvertible {
 }
 
 extension Array: FieldConvertible where Element: FieldConvertible {
-    package var asField: RowField { .list(map(\.asField)) }
+    // A key path of a generic type would be built anew for each row.
+    package var asField: RowField { .list(map { $0.asField }) }
 }
 
 extension [UInt8] {
