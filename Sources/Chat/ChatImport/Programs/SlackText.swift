@@ -12,24 +12,25 @@ struct SlackText {
         let (written, blocks) = (entry["text"].text, entry["blocks"].array)
         let converted = layout.text(entry["text"])
         // A person's rich text repeats the text. An app's text is a summary for notifications.
-        let richWords = Self.words(Self.texts(in: blocks.filter(Self.isRich)))
-        let isRepeated = written.map { richWords.isSubset(of: Self.words([$0])) } ?? false
+        let richTexts = Self.texts(in: blocks.filter(Self.isRich))
+        let hasRichWords = Self.hasWords(richTexts)
+        let isRepeated = written.map { Self.areWords(of: richTexts, in: [$0]) } ?? false
         // Only rich text tells a style from a sign that was typed, but it lacks some names.
         let all = blocks.map(layout.block)
         let isWhole =
             zip(blocks, all).contains { Self.isRich($0.0) && Markup.hasSigns($0.1) }
             && (Self.letters([converted]) == Self.letters(all)
-                || Self.words([converted]).isSubset(of: Self.words(all)))
+                || Self.areWords(of: [converted], in: all))
         var lines = zip(blocks, all).filter { !isRepeated || isWhole || !Self.isRich($0.0) }.map(
             \.1)
-        let isInBlocks = !lines.isEmpty && Self.words([converted]).isSubset(of: Self.words(lines))
+        let isInBlocks = !lines.isEmpty && Self.areWords(of: [converted], in: lines)
         if !isRepeated {
             unusedSummary = isInBlocks ? nil : written
-        } else if !isWhole, !richWords.isEmpty || !isInBlocks || Self.words([converted]).isEmpty {
+        } else if !isWhole, hasRichWords || !isInBlocks || !Self.hasWords([converted]) {
             lines.insert(converted, at: 0)
         }
         // Below a person's text, cards are previews of its links.
-        let hasOwnCards = written == nil && richWords.isEmpty || entry["bot_id"].exists
+        let hasOwnCards = written == nil && !hasRichWords || entry["bot_id"].exists
         for card in entry["attachments"].array {
             if card["is_share"].isTrue {
                 lines += Self.forwarded(card, layout)
@@ -53,12 +54,28 @@ struct SlackText {
 
     private static func isRich(_ block: JSON) -> Bool { block["type"].text == "rich_text" }
 
-    private static func words(_ texts: [String]) -> Set<Substring> {
-        Set(texts.flatMap { $0.split { !$0.isLetter && !$0.isNumber } })
+    /// Whether `whole` has all words of `parts`. Most messages need no look at single words.
+    private static func areWords(of parts: [String], in whole: [String]) -> Bool {
+        parts == whole || !hasWords(parts) || words(parts).isSubset(of: words(whole))
     }
 
-    private static func letters(_ texts: [String]) -> String {
-        texts.joined().filter { $0.isLetter || $0.isNumber }
+    private static func hasWords(_ texts: [String]) -> Bool {
+        texts.contains { $0.contains(where: isOfWord) }
+    }
+
+    private static func words(_ texts: [String]) -> Set<Substring> {
+        Set(texts.flatMap { $0.split { !isOfWord($0) } })
+    }
+
+    private static func letters(_ texts: [String]) -> String { texts.joined().filter(isOfWord) }
+
+    /// ASCII needs no search in Unicode's tables.
+    private static func isOfWord(_ character: Character) -> Bool {
+        switch character.asciiValue.map(Unicode.Scalar.init) {
+        case nil: character.isLetter || character.isNumber
+        case ("0"..."9")?, ("A"..."Z")?, ("a"..."z")?: true
+        default: false
+        }
     }
 
     /// What the pieces of rich text say, as the text beside them would spell it; in any order.
