@@ -86,21 +86,32 @@ package struct ErasureSearch {
         return false
     }
 
-    private func holdsText(_ bytes: UnsafeRawBufferPointer) -> Bool {
-        for start in bytes.indices where bytes[start] == text[0] {
-            var matched = 1
-            while matched < text.count, start + matched < bytes.count,
-                bytes[start + matched] == text[matched]
-            {
-                matched += 1
-            }
+    private func holdsText(_ raw: UnsafeRawBufferPointer) -> Bool {
+        let units = raw.assumingMemoryBound(to: UInt8.self)
+        let (bytes, text) = (units.span, text.span)
+        var next = 0
+        while let start = ByteScan.first(text[0], in: bytes, from: next) {
+            next = start + 1
+            let matched = Self.end(ofMatch: text, from: 1, in: bytes, at: start)
             if matched == text.count { return true }
-            for split in 1...matched
-            where bytes.dropFirst(start + split + Self.gap).starts(with: text[split...]) {
+            // If the rest follows a gap behind fewer bytes, it also does so behind all that match.
+            if Self.end(ofMatch: text, from: matched, in: bytes, at: start + Self.gap) == text.count
+            {
                 return true
             }
         }
         return false
+    }
+
+    /// The first index from `first` on at which `text`, laid over `bytes` at `start`, differs.
+    private static func end(
+        ofMatch text: Span<UInt8>, from first: Int, in bytes: Span<UInt8>, at start: Int
+    ) -> Int {
+        var index = first
+        while index < text.count, start + index < bytes.count, bytes[start + index] == text[index] {
+            index += 1
+        }
+        return index
     }
 
     private func tableHoldsText(_ file: any File, _ id: UInt64) throws -> Bool {
