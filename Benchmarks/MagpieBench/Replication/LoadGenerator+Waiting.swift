@@ -51,6 +51,13 @@ extension LoadGenerator {
         return (window, Double(Meter.now() - start) / 1e9)
     }
 
+    /// Waits until the current window has seen an acknowledgement.
+    func awaitAcknowledgement() throws {
+        guard try !Pause.until(60, { try ask { $0.window.acknowledged > 0 } }) else { return }
+        throw EngineError(
+            "no message was acknowledged in a minute. \(try ask { $0.window.reason })")
+    }
+
     /// Sends nothing new; false unless everything is acknowledged within so many seconds.
     func drain(within seconds: Int) throws -> Bool {
         try ask { $0.stopIssuing() }

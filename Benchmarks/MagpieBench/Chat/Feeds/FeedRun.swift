@@ -56,10 +56,14 @@ final class FeedRun {
             var results: Row = []
             let (window, seconds) = try load.measure {
                 results = try medians(name, of: repetitions, request)
+                // A few requests can be over before a slow server has answered one message.
+                try load.awaitAcknowledgement()
             }
             let rate = Double(window.acknowledged) / seconds
             return results.map { $0 + [Figure("\(name): others' messages a second", "", rate)] }
         }
+        // The first message waits until the writer has got the list of all their groups.
+        try load.awaitAcknowledgement()
         var rows = try [
             row("Ping") { try $0.visit($1).ping },
             row("Resume, nothing changed") { try $0.visit($1).resume },
@@ -81,7 +85,9 @@ final class FeedRun {
         }
         users = try users.map { ($0.reader, try $0.reader.visit($0.cursor).resume.cursor) }
         // A position that is still the newest at the start would spare a resume its reads.
-        _ = try load.measure { Pause.seconds(1) }
+        try load.ask { $0.beginWindow() }
+        Pause.seconds(1)
+        try load.awaitAcknowledgement()
         return rows
     }
 
