@@ -525,7 +525,11 @@ folder(
     tests("SampleText", ["Bytes"]),
     tests("Tidy", []),
     tests(
-        "MagpieBench", ["Bytes", "SearchIndex", "ChatModel", "WireProtocol", nioCore, nioEmbedded]))
+        "MagpieBench",
+        [
+            "Bytes", "SearchIndex", "ChatModel", "WebSocketCodec", "WireProtocol", nioCore,
+            nioEmbedded,
+        ]))
 
 // SwiftPM links all tests into one program, so `Tools/test storage` removes the others. PeerLink
 // is the network between replicas, and would bring SwiftNIO and BoringSSL along.

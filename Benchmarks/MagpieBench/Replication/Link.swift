@@ -78,7 +78,8 @@ class Link: ChannelInboundHandler {
         willFlush = false
         guard let context, output.readableBytes > 0 else { return }
         context.writeAndFlush(wrapOutboundOut(output), promise: nil)
-        output = context.channel.allocator.buffer(capacity: 16 << 10)
+        // This allocates only if the socket has not taken everything.
+        output.clear()
     }
 
     // MARK: The channel

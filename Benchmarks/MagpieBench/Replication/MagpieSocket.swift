@@ -11,6 +11,8 @@ class MagpieSocket: Link {
     private var masks: SplitMix64
     private var decoder = WebSocketDecoder(role: .client, limits: .init(frameBytesMax: 16 << 20))
     private var isUpgraded = false
+    /// The decoder holds no part of a frame.
+    private var isBetweenFrames: Bool = true
 
     init(_ encoding: WireEncoding, port: Int, seed: UInt64, report: @escaping (LinkEvent) -> Void) {
         self.encoding = encoding
@@ -22,6 +24,11 @@ class MagpieSocket: Link {
 
     /// A `ServerFrame` has come; a throw ends the connection.
     func take(_ frame: ByteBuffer) throws {}
+
+    /// Gets a text frame where it lies in the input, and returns whether that has dealt with it.
+    /// Otherwise the frame is checked, copied and given to ``take(_:)``, as is one that has come in
+    /// pieces.
+    func skim(_ frame: UnsafeRawBufferPointer) -> Bool { false }
 
     override func begin() {
         let request = """
@@ -60,7 +67,7 @@ class MagpieSocket: Link {
             input.moveReaderIndex(to: range.upperBound)
             isUpgraded = true
         }
-        while let event = try decoder.next(from: &input) {
+        while let event = try nextEvent() {
             switch event {
             case .binary(let frame), .text(let frame): try take(frame)
             case .ping(let payload): write(.pong, payload)
@@ -69,5 +76,33 @@ class MagpieSocket: Link {
             case .pong: break
             }
         }
+    }
+
+    private func nextEvent() throws -> WebSocketEvent? {
+        if isBetweenFrames {
+            let skimmed = input.withUnsafeReadableBytes { skimFrames($0) }
+            input.moveReaderIndex(forwardBy: skimmed)
+            guard input.readableBytes > 0 else { return nil }
+        }
+        let event = try decoder.next(from: &input)
+        isBetweenFrames = event != nil
+        return event
+    }
+
+    /// Returns the length of the frames at the front that ``skim(_:)`` has dealt with.
+    private func skimFrames(_ bytes: UnsafeRawBufferPointer) -> Int {
+        var end = 0
+        // RFC 6455, 5.2: a final text frame without a mask. After 126, the length takes two bytes.
+        while bytes.count - end >= 4, bytes[end] == 0x81, bytes[end + 1] <= 126 {
+            let (start, length) =
+                bytes[end + 1] == 126
+                ? (end + 4, Int(bytes[end + 2]) << 8 | Int(bytes[end + 3]))
+                : (end + 2, Int(bytes[end + 1]))
+            guard start + length <= bytes.count,
+                skim(UnsafeRawBufferPointer(rebasing: bytes[start..<start + length]))
+            else { break }
+            end = start + length
+        }
+        return end
     }
 }

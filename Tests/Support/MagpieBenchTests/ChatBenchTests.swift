@@ -1,5 +1,7 @@
 import NIOCore
 import Testing
+import WebSocketCodec
+import WireProtocol
 
 @testable import MagpieBench
 
@@ -93,7 +95,45 @@ private let millisecond: UInt64 = 1_000_000
     }
 }
 
+/// Skims the frames that begin with an "s".
+private final class SkimmingSocket: MagpieSocket {
+    var frames: [String] = []
+    var taken = 0
+
+    override func skim(_ frame: UnsafeRawBufferPointer) -> Bool {
+        guard frame.first == UInt8(ascii: "s") else { return false }
+        frames.append(String(decoding: frame, as: UTF8.self))
+        return true
+    }
+
+    override func take(_ frame: ByteBuffer) throws {
+        frames.append(String(buffer: frame))
+        taken += 1
+    }
+}
+
 @Suite struct ChatLinkTests {
+    @Test(
+        "Each frame is skimmed or taken once, in order, at any split",
+        arguments: [1, 2, 5, 6, 7, 999])
+    func skimming(step: Int) throws {
+        let link = SkimmingSocket(.json, port: 1, seed: 1) { _ in }
+        let bench = try Bench(link)
+        let words = String(decoding: try bench.written(), as: UTF8.self)
+            .split(whereSeparator: \.isWhitespace)
+        let key = words[try #require(words.firstIndex(of: "Sec-WebSocket-Key:")) + 1]
+        let accept = WebSocketHandshake.accept(forKey: String(key))
+        var bytes = Array("HTTP/1.1 101 OK\r\nSec-WebSocket-Accept: \(accept)\r\n\r\n".utf8)
+        // "ā" ends in the byte with which a text frame begins.
+        let frames = ["skim", String(repeating: "s", count: 300), "take", "tā\u{2}ss", "", "skim"]
+        for frame in frames {
+            bytes += WebSocketFrame.encode(.text, ByteBuffer(string: frame)).readableBytesView
+        }
+        try bench.hear(bytes, step: step)
+        #expect(link.frames == frames)
+        if step > bytes.count { #expect(link.taken == 3) }
+    }
+
     @Test("An XMPP link joins the room and hears messages at any split", arguments: [1, 7, 4_096])
     func xmpp(step: Int) throws {
         let heard = Heard()

@@ -28,7 +28,7 @@ final class DayClient {
     }
 
     /// What clients get beside messages. The counts show that a server has done that work.
-    enum Signal: String, CaseIterable {
+    enum Signal: CaseIterable {
         case marks, typings, reactions, pages
     }
 

@@ -54,7 +54,7 @@ struct DayRun {
             Figure("repeated in the archive", count: archive.repeated),
         ]
         let signals = DayClient.Signal.allCases.map {
-            Figure("\($0.rawValue) received", count: heard[$0] ?? 0)
+            Figure("\($0) received", count: heard[$0] ?? 0)
         }
         let costs = usage.figures(per: "message", count: tally.numbers.count)
         return (tally, costs + tally.latencies.figures + counts + signals)

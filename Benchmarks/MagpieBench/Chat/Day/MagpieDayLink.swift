@@ -30,7 +30,8 @@ final class MagpieDayLink: MagpieSocket, DayLink {
     private let pool: HTTPClient
     /// The client's conversations, by their identifiers.
     private let numbers: [String: Int]
-    private var isResuming: Bool = false
+    /// The client is new, and the first list of its conversations is not complete yet.
+    private var isListing: Bool = false
 
     init(
         _ client: DayClient, token: String, names: Names, pool: HTTPClient, port: Int,
@@ -96,12 +97,12 @@ final class MagpieDayLink: MagpieSocket, DayLink {
     }
 
     private func authenticate() {
-        isResuming = client.cursor["position"] != nil
+        isListing = client.cursor["position"] == nil
         let have = client.marks.map { #""\#(names.conversations[$0])":\#($1.delivered)"# }
         let fields =
             client.cursor.map { #""\#($0)":"\#($1)""# }
             + [#""have":{\#(have.joined(separator: ","))}"#]
-        let resume = isResuming ? #","resume":{\#(fields.joined(separator: ","))}"# : ""
+        let resume = isListing ? "" : #","resume":{\#(fields.joined(separator: ","))}"#
         say(#"{"id":"auth","auth":{"token":"\#(token)"\#(resume)}}"#)
     }
 
@@ -139,13 +140,24 @@ final class MagpieDayLink: MagpieSocket, DayLink {
 
     // MARK: In
 
+    /// These are over nine in ten of all frames, and come in bursts of ten thousand.
+    override func skim(_ frame: UnsafeRawBufferPointer) -> Bool {
+        if frame.starts(with: #"{"mark":"#.utf8) {
+            client.heard[.marks, default: 0] += 1
+        } else if frame.starts(with: #"{"typing":"#.utf8) {
+            client.heard[.typings, default: 0] += 1
+        } else {
+            return frame.starts(with: #"{"presence":"#.utf8)
+        }
+        return true
+    }
+
     override func take(_ frame: ByteBuffer) throws {
+        if frame.withUnsafeReadableBytes({ skim($0) }) { return }
         // The id of a frame comes before its body.
         let first = frame.text(after: #"{""#)
         let id = first == "id" ? frame.text(after: #":""#) : nil
         switch id == nil ? first : frame.text(after: #",""#) {
-        case "mark": client.heard[.marks, default: 0] += 1
-        case "typing": client.heard[.typings, default: 0] += 1
         case "entry":
             if frame.index(after: #""reaction":"#) != nil {
                 client.heard[.reactions, default: 0] += 1
@@ -166,7 +178,7 @@ final class MagpieDayLink: MagpieSocket, DayLink {
             client.cursor["usersMs"] = client.cursor["usersMs"] ?? serverTime(in: frame)
             authenticate()
         case "ready": takeReady(frame)
-        case "changed": if !isResuming { takeHeads(frame) }
+        case "changed": if isListing { takeHeads(frame) }
         case "pong":
             client.cursor["usersMs"] = serverTime(in: frame)
             takePosition(frame)
@@ -181,7 +193,7 @@ final class MagpieDayLink: MagpieSocket, DayLink {
     private func takeReady(_ frame: ByteBuffer) {
         client.cursor["epoch"] = frame.text(after: #""epoch":""#)
         takePosition(frame)
-        if !isResuming {
+        if isListing {
             for conversation in client.conversations { client.begin(conversation, at: 0) }
             takeHeads(frame)
         }
@@ -203,6 +215,7 @@ final class MagpieDayLink: MagpieSocket, DayLink {
             }
             client.begin(conversation, at: UInt64(head) ?? 0)
         }
+        isListing = frame.index(after: #""complete":true"#) == nil
     }
 
     /// Takes the entry of a frame, or those of a page, and returns the last seq.
