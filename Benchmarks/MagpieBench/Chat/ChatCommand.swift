@@ -15,8 +15,8 @@ struct ChatCommand: ParsableCommand {
             With --day, it plays a company's working day instead: real text in direct \
             conversations and groups, with typing, marks, reactions, pages and reconnects. It \
             measures the processor time at one pace, for three times --seconds. Then it searches \
-            the highest pace at which 99 % of deliveries take under 50 ms. That takes about a \
-            minute for each engine.
+            the highest pace at which 99 % of deliveries take under 50 ms. That takes one or \
+            two minutes for each engine.
 
             Needed: the program magpie (built beside this one), and for the others
               apt-get install ejabberd erlang-p1-sqlite3 prosody lua-dbi-sqlite3 sqlite3

@@ -42,7 +42,6 @@ struct DayRun {
         let seconds = Double(Meter.now() - start) / 1e9
         let usage = ServerUsage(from: before, to: meter(), seconds: seconds)
         let (heard, window) = try load.ask { [office] in (office.takeHeard(), $0.window) }
-        if window.errors > 0 { report.note("\(engine) at \(pace)/s: \(window.reason)") }
         let archive = tally.compare(
             archived: try server.archived(last: tally.numbers.upperBound - 1))
         let counts = [
@@ -71,7 +70,8 @@ struct DayRun {
                 isGeneratorLate = tally.lateness.summary.p99Us * 2_000 > Double(Tally.deadline)
             }
             guard let pace = search.next else { break }
-            progress.note("\(engine), day: trying \(pace) messages a second")
+            let outcome = tally.isOnTime ? "on time" : "late"
+            progress.note("\(engine), day: \(outcome) at \(tally.rate) a second; trying \(pace)")
             rest()
             tally = try play(
                 load, from: UInt64(pace) * Self.numbersPerPace, pace: pace,
@@ -98,9 +98,14 @@ struct DayRun {
     ) throws -> Tally {
         let cycles = max(1, (Double(pace) * seconds / Double(WorkingDay.cycle)).rounded(.up))
         let numbers = first..<first + UInt64(cycles) * UInt64(WorkingDay.cycle)
-        return try load.perform(scene, numbers: numbers, rate: pace, isTrial: isTrial) {
+        let tally = try load.perform(scene, numbers: numbers, rate: pace, isTrial: isTrial) {
             [office] in office.act(after: $0, load)
         }
+        let window = try load.ask { $0.window }
+        if window.errors > 0 {
+            report.note("\(engine) at \(pace)/s, errors: \(window.errors); last: \(window.reason)")
+        }
+        return tally
     }
 
     /// Waits until the server has worked off its backlog. Pings go on meanwhile.

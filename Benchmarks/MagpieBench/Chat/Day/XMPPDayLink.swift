@@ -145,6 +145,8 @@ final class XMPPDayLink: XMPPLink, DayLink {
     }
 
     override func takeOther(_ stanza: ByteBuffer) {
+        // A stanza that the server returns has reached nobody.
+        guard stanza.index(after: "<error") == nil else { return }
         let signal: DayClient.Signal? =
             if stanza.index(after: "urn:xmpp:chat-markers") != nil {
                 .marks
