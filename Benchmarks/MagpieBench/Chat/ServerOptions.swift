@@ -35,7 +35,13 @@ struct ServerOptions: ParsableArguments {
         let (renderer, report) = (try Renderer(json: json, plot: plot), Report(suite))
         let root = try Files.makeScratchDirectory(in: directory)
         defer { Files.remove(root) }
-        try body(root, report)
+        do {
+            try body(root, report)
+        } catch {
+            // What was measured before the failure may have taken a long time.
+            if !report.records.isEmpty { try? renderer.show(report, measuredIn: root) }
+            throw error
+        }
         try renderer.show(report, measuredIn: root)
     }
 

@@ -9,7 +9,8 @@ struct WidthCommand: ParsableCommand {
         discussion: """
             Fills one node of Magpie, and takes it through the rows of \(WidthTable.path). A \
             figure is the processor time of the server, and of the command if there is one. A \
-            round takes about four minutes. If a call is refused, the run fails.
+            round takes about four minutes. If a call is refused, the run prints the other rows \
+            and fails.
 
             Examples:
               magpie-bench width
@@ -128,6 +129,7 @@ struct WidthCommand: ParsableCommand {
                 let version = PeerProgram.version(folder + "/magpie", log: root + "/version.log")
                 report.describe(name, version: version)
             }
+            var failures: [String] = []
             for round in 1...runs {
                 var costs: [String: [Int: [String: WidthRun.Cost]]] = [:]
                 for scale in scales {
@@ -139,16 +141,19 @@ struct WidthCommand: ParsableCommand {
                         defer { Files.remove(programs.scratch) }
                         let run = WidthRun(
                             programs, port: servers.port, scale: scale, bodies: bodies)
-                        try run.perform(table, wanted: Set(titles).contains) {
-                            progress.note("\(what): \($0)")
+                        do {
+                            try run.perform(table, wanted: Set(titles).contains) {
+                                progress.note("\(what): \($0)")
+                            }
+                        } catch {
+                            failures.append("\(what): \(error)")
                         }
-                        guard name == "baseline" || run.refusals.isEmpty else {
-                            let lines = run.refusals.joined(separator: "\n")
-                            throw EngineError(
-                                "at scale \(scale), these rows were refused:\n\(lines)")
-                        }
-                        for refusal in run.refusals {
-                            report.note("Left out of the baseline: \(refusal.prefix(160))")
+                        if name == "baseline" {
+                            for refusal in run.refusals {
+                                report.note("Left out of the baseline: \(refusal.prefix(160))")
+                            }
+                        } else if !run.refusals.isEmpty {
+                            failures += ["\(what), these rows were refused:"] + run.refusals
                         }
                         costs[name, default: [:]][scale] = run.costs
                     }
@@ -160,6 +165,7 @@ struct WidthCommand: ParsableCommand {
                     }
                 }
             }
+            guard failures.isEmpty else { throw EngineError(failures.joined(separator: "\n")) }
         }
     }
 

@@ -60,8 +60,10 @@ def test_a_refused_call_fails_the_run(tmp_path):
     names = "conversation seq user name code report webhook group upload"
     first += f"+1 $me GET /v1/me > {' '.join(f'{name}=device' for name in names.split())}\n\n"
     table = first + (ROOT / TABLE).read_text()
-    done = width(tmp_path, "--scales=1", "--only=^tried", table=table)
-    assert (done.returncode, done.stdout) == (1, "")
+    done = width(tmp_path, "--scales=1", "--only=^tried", "--json", table=table)
+    assert done.returncode == 1
+    timed = {json.loads(line).get("workload") for line in done.stdout.splitlines()}
+    assert {row for row in timed if str(row).startswith("tried")} == {"tried and done"}
     refused = done.stderr.partition("these rows were refused:\n")[2].splitlines()
     kinds = ["request", "answer", "method", "frame", "command"]
     assert [line.partition(":")[0] for line in refused] == [f"tried {kind}" for kind in kinds]
