@@ -65,6 +65,16 @@ struct WidthRow {
         }
     }
 
+    /// Whether the server may pass it on to others later than it answers, as marks and typing.
+    var isGathered: Bool {
+        switch action {
+        case .request(_, let method, let target, _, _):
+            method == "PUT" && target.hasSuffix("/marks")
+        case .frame(_, let kind, _): ["mark", "typing"].contains(kind)
+        case .marks, .command, .kill, .stop: false
+        }
+    }
+
     private static func action(_ text: String) -> Action? {
         if let action = ["kill": Action.kill, "stop": .stop][text] { return action }
         guard text.hasPrefix("$") || text.hasPrefix("-") else {

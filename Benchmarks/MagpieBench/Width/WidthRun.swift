@@ -14,6 +14,8 @@ final class WidthRun {
     private static let framesAtOnce: Int = 200
     /// Below this share of a core, beyond its idle share, a server counts as resting.
     private static let restingShare: Double = 0.03
+    /// The protocol lets a mark wait for a second, in which the server seems to rest.
+    private static let gatheringMs: Int = 1_100
 
     private(set) var costs: [String: Cost] = [:]
     /// The rows that have no figure although they were wanted, each with the reason.
@@ -90,6 +92,7 @@ final class WidthRun {
         isPrepared = false
         let (seconds, bytes, start) = (programs.seconds, client.traffic.bytes, Meter.now())
         let answers = try calls.flatMap { try $0() }
+        if row.isGathered { Pause.milliseconds(Self.gatheringMs) }
         rest(idle)
         let used = programs.seconds - seconds - idle * Double(Meter.now() - start) / 1e9
         let (moved, samples) = (client.traffic.bytes - bytes, Double(row.counts(at: scale).samples))
