@@ -39,7 +39,7 @@ COMMANDS = [
     Command(
         "storage",
         "workloads",
-        f"storage --scale quick --engines magpie,rocksdb,leveldb {CORPUS}",
+        f"storage --scale quick --engines magpie,rocksdb,leveldb {CORPUS} --seed {{round}}",
         "--scale smoke",
         330,
         ("rocksdb", "rocksdb-tuned", "rocksdb-zstd", "leveldb"),
@@ -109,7 +109,7 @@ COMMANDS = [
         "working day",
         f"chat --day {CORPUS} --seed {{round}}",
         "--company 20 --pace 50 --lowest-pace 50 --highest-pace 200 --seconds 0.5",
-        300,
+        420,
         ("ejabberd", "ejabberd-postgresql", "prosody"),
     ),
     Command(

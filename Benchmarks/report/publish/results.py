@@ -2,6 +2,7 @@
 
 import gzip
 import json
+import re
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from statistics import median
@@ -50,9 +51,14 @@ class Results:
         }
 
     def has(self, step: Step) -> bool:
+        """Another seed gives a result of the same sizes, so it counts too."""
+
+        def sizes(arguments: list[str]) -> str:
+            return re.sub(r" --seed \d+", "", " ".join(arguments))
+
         return any(
-            (outcome.command, outcome.round, outcome.arguments)
-            == (step.command.name, step.round, step.arguments)
+            (outcome.command, outcome.round, sizes(outcome.arguments))
+            == (step.command.name, step.round, sizes(step.arguments))
             for outcome in self.parts.get(step.command.part, [])
         )
 
