@@ -193,6 +193,7 @@ import Testing
             ("own settings with marks", own),
             ("index start", IndexStartRow(noticesAfter: 300, talliesAfter: 256)),
             ("tally", Tally(all: 300, hidden: 7)),
+            ("shown tally", ShownTally(count: 3, parts: [.init(root: 7, sender: .zero, count: 2)])),
         ]
     }
 
@@ -233,6 +234,18 @@ import Testing
             #expect(line.name == sample.name)
             try check(sample.row, line.bytes, sample.name)
         }
+    }
+
+    @Test("Marks have their backlogs at the end, unless those say no more than `settled`")
+    func backlogs() throws {
+        var marks = MarkRow(delivered: 9, read: 8, readM: 7, threads: .init(read: 1, settled: 6))
+        let plain: [UInt8] = [1, 9, 8, 7, 0, 0, 0, 1, 6]
+        #expect(throws: DecodeError.self) { try MarkRow(decoding: plain + [0, 6, 0]) }
+        marks.threads?.followed.left = [2]
+        marks.threads?.mentions = Backlog(settled: 5, left: [3, 4])
+        let bytes = plain + [1, 2, 5, 2, 3, 4]
+        #expect(marks.encoded() == bytes)
+        #expect(try MarkRow(decoding: bytes) == marks)
     }
 
     @Test("Rows that contradict themselves are corrupt")

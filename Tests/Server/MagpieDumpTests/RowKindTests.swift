@@ -133,6 +133,11 @@ import Testing
         return switch kind {
         case .indexStart: (KeySchema.indexStart(group), start.encoded())
         case .notice: (KeySchema.notice(group, 301), [])
+        case .shownTally:
+            (
+                KeySchema.shownTally(group, size: 256, after: 512),
+                ShownTally(count: 3, parts: [.init(root: 7, sender: user, count: 2)]).encoded()
+            )
         default: (tally, Tally(all: 9, hidden: 7).encoded())
         }
     }
@@ -174,7 +179,7 @@ import Testing
         case .deletion: (KeySchema.deletion(group), DeletionRow(seq: 7, m: 5).encoded())
         case .thread, .reply, .activeThread, .shownReply, .newestRun, .run, .threadMark, .followed:
             threadSample(kind)
-        case .indexStart, .notice, .tally: shortcutSample(kind)
+        case .indexStart, .notice, .tally, .shownTally: shortcutSample(kind)
         case .profile:
             (KeySchema.profile(user), ProfileRow(name: text, displayName: text).encoded())
         case .credential: (KeySchema.credential(user), secret)

@@ -77,6 +77,9 @@ extension Applier {
         if !old.lacksMentionIndex, !content.isOnlyText {
             try index(
                 MentionRow.mentioned(rows, in: entry, message), mentionedIn: entry, by: entry.seq)
+            if message.content.thread?.isAlsoInConversation == true {
+                try startIndexes(of: conversation, at: entry.seq)
+            }
             try ThreadIndex(rows, conversation).addAndFollow(entry, head, isImported: false)
             if !old.lacksThreads, let seq = content.replyTo ?? message.content.thread?.root {
                 try markMention(at: seq, of: author.user, member, in: conversation, head)

@@ -95,7 +95,7 @@ package struct InboxQueries<View: RowView>: FeatureQueries {
         if !areUnread, let unread = try mentions(areUnread: true) {
             let earlier = unread.entries.prefix { $0.seq < page.entries.first?.seq ?? .max }
             if earlier.count == unread.entries.count, unread.hasMoreAfter {
-                (page.entries, page.unread, page.covered) = ([], [], unread.covered)
+                (page.entries, page.unread) = ([], [])
                 (page.hasMore, page.hasMoreAfter) = (true, true)
             }
             (page.entries, page.unread) = (earlier + page.entries, earlier.map(\.seq) + page.unread)

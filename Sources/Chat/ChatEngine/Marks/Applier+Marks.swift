@@ -3,9 +3,6 @@ import LSMTree
 
 /// A member's marks: on the conversation, in its threads and on single mentions.
 extension Applier {
-    /// The longest walk by which a mark looks for unread replies, while the shard's sends wait.
-    private static var settlingLooksMax: Int { 256 }
-
     func mark(
         _ conversation: ConversationID, _ user: UserID, _ change: MarkChange
     ) throws {
@@ -58,16 +55,12 @@ extension Applier {
             if threadsRead < after.read, let runs = try ReplyRuns(rows, conversation),
                 try runs.hasAny(after: threadsRead, upTo: after.read)
             {
-                after.threads = .init(read: threadsRead, settled: max(before.settled, threadsRead))
-                let wasSettled = before.settled == before.read
-                if level.boundsMarks, wasSettled,
-                    try !runs.hasAny(after: before.read, upTo: after.read)
-                {
-                    after.threads?.settled = after.read
-                } else if level.boundsMarks || wasSettled {
-                    // A walk without a bound has ended at a reply that still is unread, but a
-                    // bounded one may have further to go.
-                    try settle(&after, of: user, in: conversation, head)
+                after.threads = before.threads ?? .init(read: before.read, settled: before.read)
+                after.threads?.read = threadsRead
+                after.threads?.changeBacklogs { $0.settled = max($0.settled, threadsRead) }
+                // Before level 5, `settled` waits at a reply that still is unread.
+                if level.boundsMarks || before.followed.settled == before.read {
+                    try settle(&after, of: user, in: conversation, head, rechecks: false)
                 }
             }
         }
@@ -108,7 +101,7 @@ extension Applier {
         of user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
     ) throws {
         var marks = try marks(conversation, user, member)
-        try settle(&marks, of: user, in: conversation, head)
+        try settle(&marks, of: user, in: conversation, head, rechecks: true)
         marks.turn = takeTurn(for: conversation)
         rows.put(marks, of: user, in: conversation)
         let key = KeySchema.ownSettings(conversation, user)
@@ -118,29 +111,34 @@ extension Applier {
         events.append(.own(user: user, conversation, own))
     }
 
-    /// Moves ``MarkRow/settled`` towards the first reply that counts.
+    /// Moves the backlogs towards the read mark. Before level 5 they list nothing, and so end
+    /// before the first reply that counts.
     private func settle(
-        _ marks: inout MarkRow, of user: UserID, in conversation: ConversationID, _ head: HeadRow
+        _ marks: inout MarkRow, of user: UserID, in conversation: ConversationID, _ head: HeadRow,
+        rechecks: Bool
     ) throws {
-        guard marks.settled < marks.read else { return }
-        let looksMax = level.boundsMarks ? Self.settlingLooksMax : .max
-        let unread = Unread(of: user, in: conversation, head, marks, rows, looksMax: looksMax)
-        marks.threads?.settled = max(unread.marks.settled, try unread.settled())
+        let unread = Unread(of: user, in: conversation, head, marks, rows)
+        if level.boundsMarks {
+            marks.threads = try unread.settledThreads(rechecks: rechecks)
+        } else if marks.followed.settled < marks.read {
+            let settled = max(marks.followed.settled, try unread.readWithThreads())
+            marks.threads = .init(read: marks.threadsRead, settled: settled)
+        }
     }
 
-    /// A member's own messages above a new read mark. Counts on the side where there is less to
-    /// count: who was away for long may have a great deal on the other. If both sides are long, it
-    /// finds only the newest, and the others count as unread until the mark passes them.
+    /// A member's own messages above a new read mark.
     private func ownMessages(
         of user: UserID, in conversation: ConversationID, _ head: HeadRow, _ before: MarkRow,
         upTo read: EntrySequence
     ) throws -> Tally {
         if before.own == 0 || read == head.seq { return Tally() }
-        var isAbove = head.seq - read < read - before.read
-        var seqs = isAbove ? (read + 1)...head.seq : (before.read + 1)...read
-        if level.boundsMarks, seqs.count > Tally.ownEntriesMax {
-            (isAbove, seqs) = (true, (head.seq - Tally.ownEntriesMax + 1)...head.seq)
+        let unread = Unread(of: user, in: conversation, head, before, rows)
+        if level.boundsMarks {
+            let expiredSeq = try RetentionRow.read(rows, conversation).textSeq
+            return try unread.ownMessages(above: read, hasExpired: expiredSeq > before.read)
         }
+        let isAbove = head.seq - read < read - before.read
+        let seqs = isAbove ? unread.above(read) : (before.read + 1)..<(read + 1)
         let own = Tally(all: before.own, hidden: before.ownReplies)
         let rest = own - (try Tally.own(rows, of: user, in: conversation, seqs))
         return isAbove ? own - rest : rest

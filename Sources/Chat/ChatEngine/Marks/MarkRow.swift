@@ -7,8 +7,25 @@ struct MarkRow: StoredRow {
     struct Threads: Equatable {
         /// All threads are read up to here.
         var read: EntrySequence
-        /// No hidden reply up to here counts for the member, so no count looks below it.
-        var settled: EntrySequence
+        /// The followed threads with unread replies. It lists their roots, and each has the place
+        /// of its newest reply.
+        var followed: Backlog
+        /// The unread mentions in hidden replies.
+        var mentions: Backlog
+
+        /// Levels before 5 know no other state than the one that ``init(read:settled:)`` gives.
+        fileprivate var isPlain: Bool { self == Self(read: read, settled: followed.settled) }
+
+        /// No hidden reply up to `settled` counts for the member.
+        init(read: EntrySequence, settled: EntrySequence) {
+            self.read = read
+            (followed, mentions) = (Backlog(settled: settled), Backlog(settled: settled))
+        }
+
+        mutating func changeBacklogs(_ change: (inout Backlog) -> Void) {
+            change(&followed)
+            change(&mentions)
+        }
     }
 
     var delivered: EntrySequence
@@ -25,7 +42,8 @@ struct MarkRow: StoredRow {
     var threads: Threads?
 
     var threadsRead: EntrySequence { threads?.read ?? read }
-    var settled: EntrySequence { threads?.settled ?? read }
+    var followed: Backlog { threads?.followed ?? Backlog(settled: read) }
+    var mentions: Backlog { threads?.mentions ?? Backlog(settled: read) }
 
     /// Takes the member's own new message. If they had read all before it, they have read it too.
     mutating func take(own entry: Entry, isHiddenReply: Bool) {
@@ -34,7 +52,7 @@ struct MarkRow: StoredRow {
             if isHiddenReply { ownReplies += 1 }
             return
         }
-        if threads?.settled == read { threads?.settled = entry.seq }
+        threads?.changeBacklogs { [read] in if $0.settled == read { $0.settled = entry.seq } }
         self = MarkRow(delivered: entry.seq, read: entry.seq, readM: entry.m, threads: threads)
     }
 }
@@ -62,8 +80,15 @@ extension MarkRow {
             threads = Threads(read: try reader.readVarint(), settled: try reader.readVarint())
             isEnded = true
         }
+        if reader.remaining > 0, var threads {
+            threads.followed.left = try reader.readList(max: Backlog.leftMax)
+            threads.mentions.settled = try reader.readVarint()
+            threads.mentions.left = try reader.readList(max: Backlog.leftMax)
+            (self.threads, isEnded) = (threads, !threads.isPlain)
+        }
         guard isEnded, readM <= read, read <= delivered,
-            threadsRead <= settled, settled <= read
+            threadsRead <= min(followed.settled, mentions.settled),
+            max(followed.settled, mentions.settled) <= read
         else { throw .invalid(offset: 1, what: "marks") }
     }
 
@@ -77,6 +102,10 @@ extension MarkRow {
         if hasReplies { writer.write(varint: ownReplies) }
         guard let threads else { return }
         writer.write(varint: threads.read)
-        writer.write(varint: threads.settled)
+        writer.write(varint: threads.followed.settled)
+        if threads.isPlain { return }
+        EntrySequence.write(threads.followed.left, to: &writer)
+        writer.write(varint: threads.mentions.settled)
+        EntrySequence.write(threads.mentions.left, to: &writer)
     }
 }

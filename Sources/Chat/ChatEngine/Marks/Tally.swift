@@ -4,9 +4,6 @@ import LSMTree
 
 /// A number of messages.
 struct Tally: StoredRow, PortableRecord {
-    /// The most entries among which a member's own messages are looked for.
-    static let ownEntriesMax: UInt64 = 2_000
-
     var all: UInt64 = 0
     /// The hidden replies among them.
     var hidden: UInt64 = 0
@@ -34,12 +31,13 @@ struct Tally: StoredRow, PortableRecord {
     /// The messages of a user in a part of a conversation.
     static func own(
         _ view: some RowView,
-        of user: UserID, in conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>
+        of user: UserID, in conversation: ConversationID, _ seqs: Range<EntrySequence>
     ) throws -> Tally {
         var tally = Tally()
+        if seqs.isEmpty { return tally }
         try view.scan(
             .entries, from: KeySchema.entry(conversation, seqs.lowerBound),
-            to: KeySchema.entry(conversation, seqs.upperBound &+ 1), isReversed: false
+            to: KeySchema.entry(conversation, seqs.upperBound), isReversed: false
         ) { key, value in
             try view.decode(.entries, [UInt8](key)) {
                 guard try EntryCodec.isMessage(value, from: user) else { return true }

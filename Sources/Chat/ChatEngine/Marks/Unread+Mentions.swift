@@ -7,21 +7,9 @@ enum MentionPlace: Equatable {
     case conversation
     /// In hidden replies.
     case threads
-    /// In the hidden replies to a root.
-    case thread(EntrySequence)
 }
 
-/// The mentions that count, as far as a walk has come.
-struct UnreadMentions {
-    var found: [(seq: EntrySequence, row: MentionRow)] = []
-    /// What the walk has not looked at.
-    var rest: Range<EntrySequence>
-
-    /// Their number. A walk that has not ended takes all of some `messages` for mentions.
-    func count(among messages: UInt64) -> UInt64 {
-        min(max(UInt64(found.count), rest.isEmpty ? 0 : messages), ThreadView.countMax)
-    }
-}
+typealias UnreadMention = (seq: EntrySequence, row: MentionRow)
 
 extension Unread {
     /// The rows that one scan collects at least, or passes over at most.
@@ -31,11 +19,26 @@ extension Unread {
     func mentions(
         in seqs: Range<EntrySequence>, _ place: MentionPlace, isReversed: Bool = false,
         count: Int = Int(ThreadView.countMax)
-    ) throws -> UnreadMentions {
-        var mentions = UnreadMentions(rest: seqs.clamped(to: above(marks.settled)))
+    ) throws -> [UnreadMention] {
+        let left = place == .conversation ? [] : marks.mentions.left.filter { seqs.contains($0) }
+        try view.prefetch(left, mention)
+        let listed = try left.compactMap(mention)
+        let walked = try walkMentions(
+            in: seqs.clamped(to: above(marks.mentions.settled)), place, isReversed: isReversed,
+            count: isReversed ? count : count - listed.count
+        ).found
+        return Array((isReversed ? walked + listed.reversed() : listed + walked).prefix(count))
+    }
+
+    /// The same above what is settled, with the part of the range that it has not looked at.
+    func walkMentions(
+        in seqs: Range<EntrySequence>, _ place: MentionPlace, isReversed: Bool = false, count: Int,
+        looksMax: Int = .max
+    ) throws -> (found: [UnreadMention], rest: Range<EntrySequence>) {
+        var mentions = (found: [UnreadMention](), rest: seqs)
         var looks = looksMax
-        while !mentions.rest.isEmpty, looks > 0 {
-            var batch: [(seq: EntrySequence, row: MentionRow)] = []
+        while !mentions.rest.isEmpty, looks > 0, count > 0 {
+            var batch: [UnreadMention] = []
             let size = max(count - mentions.found.count, Self.mentionBatch)
             var (passed, strays) = (mentions.rest, 0)
             try view.scan(
@@ -68,17 +71,31 @@ extension Unread {
         try !mention.isDone && isAhead(seq, in: mention.thread)
     }
 
-    func isMentioned(at seq: EntrySequence) throws -> Bool {
+    func isMentioned(at seq: EntrySequence) throws -> Bool { try mention(at: seq) != nil }
+
+    /// Nil unless the message has a mention that counts.
+    private func mention(at seq: EntrySequence) throws -> UnreadMention? {
         let key = KeySchema.mention(conversation, user, at: seq)
-        return try view.row(.conversations, key, MentionRow.self).map { try counts($0, at: seq) }
-            ?? false
+        guard let row: MentionRow = try view.row(.conversations, key), try counts(row, at: seq)
+        else { return nil }
+        return (seq, row)
     }
 
-    /// The mentions among the hidden replies of one thread.
+    /// The mentions among the hidden replies of one thread. It walks over that thread's unread
+    /// replies, and is meant for a member who has too many mentions in others to walk over those.
     func mentionCount(in thread: ThreadView) throws -> UInt64 {
-        let seqs = (thread.root + 1)..<(thread.lastSeq + 1)
-        return try mentions(in: seqs.clamped(to: above(thread.read)), .thread(thread.root))
-            .count(among: thread.replyCount)
+        var (rest, count) = (above(thread.read), 0)
+        let countMax = Int(ThreadView.countMax)
+        while count < countMax {
+            let seqs = try view.seqs(
+                in: rest, keyed: { KeySchema.reply(conversation, thread.root, $0) }, limit: countMax
+            )
+            try view.prefetch(seqs, mention)
+            count += try seqs.count { try mention(at: $0)?.row.hiddenIn != nil }
+            guard seqs.count == countMax, let last = seqs.last else { break }
+            rest = above(last)
+        }
+        return UInt64(min(count, countMax))
     }
 
     private func stands(_ row: MentionRow, at seq: EntrySequence, in place: MentionPlace) -> Bool {
@@ -86,7 +103,6 @@ extension Unread {
         case .anywhere: row.hiddenIn != nil || seq > marks.read
         case .conversation: row.hiddenIn == nil
         case .threads: row.hiddenIn != nil
-        case .thread(let root): row.hiddenIn == root
         }
     }
 

@@ -4,8 +4,7 @@ import LSMTree
 /// What a present member has not read. Nothing is counted when a message is written: all counts
 /// follow from the member's marks and from the rows above them.
 ///
-/// No walk is longer than ``looksMax`` rows. If one ends before it knows its count, what it has not
-/// seen is taken for unread, so a count may be too high but never too low. See
+/// All counts are exact, but those of replies and mentions stop at ``ThreadView/countMax``. See
 /// docs/decisions/0068-threads.md.
 struct Unread<View: RowView> {
     let view: View
@@ -13,14 +12,13 @@ struct Unread<View: RowView> {
     let head: HeadRow
     let user: UserID
     let marks: MarkRow
-    let looksMax: Int
 
     init(
         of user: UserID, in conversation: ConversationID, _ head: HeadRow, _ marks: MarkRow,
-        _ view: View, looksMax: Int = 1_000
+        _ view: View
     ) {
         (self.view, self.conversation, self.head) = (view, conversation, head)
-        (self.user, self.marks, self.looksMax) = (user, marks, looksMax)
+        (self.user, self.marks) = (user, marks)
     }
 
     /// The counts that treat replies like any message, for clients that know no threads; and those
@@ -30,17 +28,16 @@ struct Unread<View: RowView> {
         let runs = try ReplyRuns(view, conversation)
         let messages = try messages(runs)
         let shown = messages.all - min(messages.all, messages.hidden)
-        let named = try mentions(in: above(marks.read), .conversation).count(among: shown)
-        guard let runs else { return (messages.all, named, nil) }
-        let unsettled = try runs.count(after: marks.settled, upTo: marks.read)
-        let namedAbove = try mentions(in: above(marks.read), .threads).count(among: messages.hidden)
-        let namedBelow = try mentions(in: 0..<marks.read + 1, .threads).count(among: unsettled)
+        let named = UInt64(try mentions(in: above(marks.read), .conversation).count)
+        guard runs != nil else { return (messages.all, named, nil) }
+        let namedAbove = UInt64(try mentions(in: above(marks.read), .threads).count)
+        let namedBelow = UInt64(try mentions(in: 0..<marks.read + 1, .threads).count)
+        let replies = try followedThreads(countsReplies: true).reduce(0) { $0 + $1.count }
         var counts = ThreadCounts()
-        counts.unread = shown - min(shown, try leftToThreads())
+        counts.unread = shown > 0 ? shown - min(shown, try leftToThreads()) : 0
         counts.unreadMentions = named
         counts.unreadReplyMentions = min(namedAbove + namedBelow, ThreadView.countMax)
-        counts.unreadReplies = try followedThreads(countsReplies: true)
-            .count(among: messages.all + unsettled)
+        counts.unreadReplies = min(replies, ThreadView.countMax)
         counts.read = marks.threadsRead
         return (messages.all, min(named + namedAbove, ThreadView.countMax), counts)
     }
@@ -57,6 +54,29 @@ struct Unread<View: RowView> {
         (min(seq, head.seq) + 1)..<(head.seq + 1)
     }
 
+    /// The member's own messages above a seq that is not below their read mark. It searches both
+    /// sides of that seq by turns, from their far ends, until one side is done or all are found.
+    ///
+    /// - Parameter hasExpired: entries below the seq may be gone, so that side tells nothing.
+    func ownMessages(above seq: EntrySequence, hasExpired: Bool) throws -> Tally {
+        let (own, step) = (Tally(all: marks.own, hidden: marks.ownReplies), 256)
+        var (lower, upper) = ((marks.read + 1)..<(seq + 1), above(seq))
+        var (passed, found) = (Tally(), Tally())
+        func search(_ seqs: inout Range<EntrySequence>, fromEnd: Bool) throws -> Tally {
+            let part = seqs.first(step, fromEnd: fromEnd)
+            seqs = seqs.dropping(part, fromEnd: fromEnd)
+            return try Tally.own(view, of: user, in: conversation, part)
+        }
+        while !upper.isEmpty, passed.all + found.all < own.all {
+            if !hasExpired, upper.count > min(step, lower.count) {
+                passed = try passed + search(&lower, fromEnd: false)
+                if lower.isEmpty { return own - passed }
+            }
+            found = try found + search(&upper, fromEnd: true)
+        }
+        return found
+    }
+
     /// Messages above the mark that are still there to be read, and are neither the member's own
     /// nor imported history.
     private func messages(_ runs: ReplyRuns<View>?) throws -> Tally {
@@ -67,34 +87,12 @@ struct Unread<View: RowView> {
         if expired.textSeq > read {
             guard expired.textSeq < head.seq, expired.textM < head.m else { return Tally() }
             (read, readM) = (expired.textSeq, expired.textM)
-            // Far behind, the count may be too low by own messages that have expired.
-            if own.all > 0, head.seq - read <= Tally.ownEntriesMax {
-                own = try Tally.own(view, of: user, in: conversation, (read + 1)...head.seq)
-            }
+            own = try ownMessages(above: read, hasExpired: true)
         }
         let hidden = try runs?.count(after: read, upTo: head.seq) ?? 0
         let others = Tally(all: head.m - readM, hidden: hidden) - own
         return try others
             - Uncounted(view, conversation).count(
                 in: above(read), besides: user, hasOwn: own.all > 0, others.hidden > 0 ? runs : nil)
-    }
-
-    /// Others' replies above the mark that the conversation shows, but does not count: they were
-    /// read in their threads, or count there because the member follows.
-    private func leftToThreads() throws -> UInt64 {
-        var shown: [(seq: EntrySequence, root: EntrySequence)] = []
-        try view.scan(above(marks.read), keyed: { KeySchema.shownReply(conversation, $0) }) {
-            shown.append(($0, $1))
-            return shown.count < looksMax
-        }
-        var known: [EntrySequence: ThreadMarkRow] = [:]
-        func isLeft(_ reply: (seq: EntrySequence, root: EntrySequence)) throws -> Bool {
-            let mark = try known[reply.root] ?? mark(in: reply.root)
-            known[reply.root] = mark
-            return try (reply.seq <= mark.read || reply.seq > mark.followsAfter ?? .max)
-                && isNews(reply.seq, in: reply.root)
-        }
-        try view.prefetch(shown, isLeft)
-        return UInt64(try shown.count(where: isLeft))
     }
 }

@@ -21,8 +21,11 @@ extension Applier {
             guard seq > message.seq, row.hiddenIn != nil else { continue }
             // An edit can make a reply count that was settled.
             var marks = try marks(conversation, user, member)
-            guard marks.threadsRead < message.seq, message.seq <= marks.settled else { continue }
-            marks.threads?.settled = message.seq - 1
+            guard marks.threadsRead < message.seq, message.seq <= marks.mentions.settled
+            else { continue }
+            marks.threads?.mentions.settled = message.seq - 1
+            marks.threads?.mentions.left.removeAll { $0 >= message.seq }
+            if !level.boundsMarks { marks.threads?.followed.settled = message.seq - 1 }
             rows.put(marks, of: user, in: conversation)
         }
     }

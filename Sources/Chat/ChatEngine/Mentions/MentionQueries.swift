@@ -10,7 +10,6 @@ package struct MentionQueries<View: RowView>: FeatureQueries {
     /// with the oldest above the read mark. Those who have left have none.
     ///
     /// - Parameter areUnread: only those that still count, also in threads below the read mark.
-    ///   Such a page can be short or empty although more follow, and then says what it covers.
     package func mentions(
         in conversation: ConversationID, asker: UserID, anchor: PageAnchor? = nil,
         limit: Int? = nil,
@@ -24,19 +23,23 @@ package struct MentionQueries<View: RowView>: FeatureQueries {
         let marks = try view.marks(conversation, asker, member)
         let unread = Unread(of: asker, in: conversation, head, marks, view)
         let (start, count) = (anchor ?? .after(areUnread ? 0 : marks.read), chat.clamp(limit))
-        let part =
-            try areUnread && !sight.hasLeft
-            ? unreadPart(unread, start, count: count)
-            : SparsePage(start, upTo: head.seq, count: count) { seqs, isReversed, count in
-                let parts = sight.hasLeft ? [] : sight.stretches.parts(of: seqs)
-                var found: [EntrySequence] = []
-                for part in isReversed ? parts.reversed() : parts where found.count < count {
-                    found += try view.seqs(
-                        in: part, keyed: { KeySchema.mention(conversation, asker, at: $0) },
-                        isReversed: isReversed, limit: count - found.count)
-                }
-                return found
+        let part = try SparsePage(start, upTo: head.seq, count: count) { seqs, isReversed, count in
+            if sight.hasLeft { return [] }
+            if areUnread {
+                return try unread.mentions(
+                    in: seqs, .anywhere, isReversed: isReversed, count: count
+                )
+                .map(\.seq)
             }
+            let parts = sight.stretches.parts(of: seqs)
+            var found: [EntrySequence] = []
+            for part in isReversed ? parts.reversed() : parts where found.count < count {
+                found += try view.seqs(
+                    in: part, keyed: { KeySchema.mention(conversation, asker, at: $0) },
+                    isReversed: isReversed, limit: count - found.count)
+            }
+            return found
+        }
         let (seqs, times) = (part.spans.flatMap(\.self), try chat.times(of: conversation, head))
         try chat.prefetch(in: conversation, seqs) { try view.entry(conversation, $0) }
         // A reply from before level 3 leaves its row behind if its original was dropped first.
@@ -48,26 +51,7 @@ package struct MentionQueries<View: RowView>: FeatureQueries {
         var page = part.page(of: entries, sight)
         try chat.prefetch(in: conversation, areUnread ? [] : seqs, unread.isMentioned)
         page.unread = try entries.map(\.seq).filter { try areUnread || unread.isMentioned(at: $0) }
-        if page.hasMore, entries.count < count, !part.covered.isEmpty {
-            page.covered = ClosedRange(part.covered)
-        }
         return page
-    }
-
-    /// It ends early after a long stretch of mentions that count no more.
-    private func unreadPart(_ unread: Unread<View>, _ anchor: PageAnchor, count: Int) throws
-        -> SparsePage
-    {
-        try SparsePage(anchor, upTo: unread.head.seq, count: count) { seqs, isReversed, count in
-            let walk = try unread.mentions(
-                in: seqs, .anywhere, isReversed: isReversed, count: count)
-            return SparsePage.Found(
-                spans: walk.found.map { $0.seq..<$0.seq + 1 },
-                rest: walk.rest.isEmpty ? seqs.dropping(seqs, fromEnd: isReversed) : walk.rest)
-        } hasAny: { seqs, isReversed in
-            let walk = try unread.mentions(in: seqs, .anywhere, isReversed: isReversed, count: 1)
-            return !walk.found.isEmpty || !walk.rest.isEmpty
-        }
     }
 
     /// The entry that made a message mention a user: the message itself, or an edit of it.

@@ -293,6 +293,14 @@ struct ConversationMending {
             try change { try ThreadIndex($0.rows, id).add(entry, isImported: isImported) }
             return true
         }
+        // A thread that has lost its newest reply may now lie below what is settled.
+        try view.scanMembers(id) { user, member in
+            var marks = try view.marks(id, user, member)
+            guard let read = marks.threads?.read else { return true }
+            marks.threads = .init(read: read, settled: read)
+            try change { $0.rows.put(marks, of: user, in: id) }
+            return true
+        }
     }
 
     /// The tombstone of a lost message mentions nobody.

@@ -111,10 +111,9 @@ package struct RetentionQueries<View: RowView>: FeatureQueries {
             guard member.left == nil, member.program == nil else { return true }
             let marks = try view.marks(conversation, user, member)
             least = min(least, marks.read)
-            if marks.settled < least {
-                // No request waits for this, and a bounded walk could hold expiry up for ever.
-                let unread = Unread(of: user, in: conversation, head, marks, view, looksMax: .max)
-                least = min(least, try unread.settled())
+            if marks.threadsRead < least {
+                let unread = Unread(of: user, in: conversation, head, marks, view)
+                least = min(least, try unread.readWithThreads())
             }
             return least > done
         }

@@ -10,7 +10,7 @@ struct IndexStartRow: StoredRow, PortableRecord {
 
     /// Each notice above this seq has a row. See ``ChangeSkipper``.
     var noticesAfter: EntrySequence
-    /// Each block above this seq has its tally. See ``Uncounted``.
+    /// Each block above this seq has its tallies. See ``Uncounted`` and ``ShownTally``.
     var talliesAfter: EntrySequence
 
     static var blank: Self { Self(noticesAfter: 0, talliesAfter: 0) }
@@ -40,7 +40,7 @@ extension Applier {
         if let start = try IndexStartRow.read(rows, conversation) { return start }
         let (least, headSeq) = (IndexStartRow.unindexedMax, try rows.head(conversation)?.seq ?? seq)
         var start = IndexStartRow(noticesAfter: max(least, headSeq), talliesAfter: least)
-        for key in [KeySchema.erased, KeySchema.history] {
+        for key in [KeySchema.erased, KeySchema.history, KeySchema.shownReply] {
             let last = try rows.seqs(
                 in: least..<EntrySequence.max, keyed: { key(conversation, $0) }, isReversed: true,
                 limit: 1)

@@ -249,9 +249,14 @@ package enum KeySchema {
     {
         key(key(key(conversation, .tally), then: size), then: seq)
     }
+    static func shownTally(_ conversation: ConversationID, size: UInt64, after seq: EntrySequence)
+        -> [UInt8]
+    {
+        key(key(key(conversation, .shownTally), then: size), then: seq)
+    }
     /// The rows that only spare readers a walk.
     static func shortcuts(_ conversation: ConversationID) -> [[UInt8]] {
-        [.indexStart, .notice, .tally].map { key(conversation, $0) }
+        [.indexStart, .notice, .tally, .shownTally].map { key(conversation, $0) }
     }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, .profile) }

@@ -29,14 +29,13 @@ struct ThreadIndex {
         (thread.replyCount, thread.lastSeq) = (thread.replyCount + 1, entry.seq)
         put(KeySchema.thread(conversation, link.root), thread)
         put(KeySchema.activeThread(conversation, at: entry.seq), link.root)
-        put(
-            KeySchema.reply(conversation, link.root, entry.seq),
-            ReplyRow(
-                sender: entry.from, atMs: entry.atMs,
-                isAlsoInConversation: link.isAlsoInConversation,
-                isImported: isImported))
+        let reply = ReplyRow(
+            sender: entry.from, atMs: entry.atMs, isAlsoInConversation: link.isAlsoInConversation,
+            isImported: isImported)
+        put(KeySchema.reply(conversation, link.root, entry.seq), reply)
         if link.isAlsoInConversation {
             put(KeySchema.shownReply(conversation, entry.seq), link.root)
+            try tally(reply, at: entry.seq, in: link.root, isRemoved: false)
         }
         return thread.replyCount == 1
     }
@@ -44,11 +43,14 @@ struct ThreadIndex {
     /// Takes out a reply that is erased. It stays in its run, as its tombstone stays in the log.
     func remove(_ seq: EntrySequence, _ link: ThreadLink) throws {
         let key = KeySchema.reply(conversation, link.root, seq)
-        guard try rows.get(.conversations, key) != nil,
+        guard let reply: ReplyRow = try rows.row(.conversations, key),
             var thread = try rows.thread(link.root, in: conversation)
         else { return }
         delete(key)
-        if link.isAlsoInConversation { delete(KeySchema.shownReply(conversation, seq)) }
+        if link.isAlsoInConversation {
+            delete(KeySchema.shownReply(conversation, seq))
+            try tally(reply, at: seq, in: link.root, isRemoved: true)
+        }
         guard thread.replyCount <= 1 else {
             thread.replyCount -= 1
             return put(KeySchema.thread(conversation, link.root), thread)
@@ -64,6 +66,22 @@ struct ThreadIndex {
         for user in users {
             delete(KeySchema.threadMark(conversation, link.root, user))
             delete(KeySchema.followed(conversation, user, link.root))
+        }
+    }
+
+    private func tally(
+        _ shown: ReplyRow, at seq: EntrySequence, in root: EntrySequence, isRemoved: Bool
+    ) throws {
+        guard !shown.isImported, let start = try IndexStartRow.read(rows, conversation) else {
+            return
+        }
+        for size in Uncounted<RowTransaction>.blockSizes {
+            let after = (seq - 1) / size * size
+            guard after >= start.talliesAfter else { continue }
+            let key = KeySchema.shownTally(conversation, size: size, after: after)
+            var tally = try rows.row(.conversations, key) ?? ShownTally()
+            tally.change(root, shown.sender, isRemoved: isRemoved)
+            if tally.count == 0 { delete(key) } else { put(key, tally) }
         }
     }
 

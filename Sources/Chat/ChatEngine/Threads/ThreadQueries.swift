@@ -40,7 +40,7 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
     /// The threads that count for the asker, newest first, with their roots and newest replies.
     package func unreadThreads(in conversation: ConversationID, asker: UserID) throws -> PageView? {
         guard let reader = try Reader(asker, in: conversation, view) else { return nil }
-        let (roots, areAll) = try reader.unread()?.roots() ?? ([], true)
+        let roots = try reader.unread()?.roots(newest: Self.listedThreadsMax) ?? []
         try chat.prefetch(in: conversation, roots.sorted()) {
             try view.thread($0, in: conversation)
         }
@@ -51,7 +51,7 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
         let threads = try threads(of: newest.map(\.root), reader).sorted { $0.lastSeq > $1.lastSeq }
         let spans =
             try rootSpans(threads.map(\.root), reader) + threads.map { $0.lastSeq...$0.lastSeq }
-        let hasMore = roots.count > newest.count || !areAll
+        let hasMore = roots.count > newest.count
         var page = PageView(
             conversation: conversation,
             entries: try chat.entries(
@@ -89,8 +89,8 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
             (thread.isFollowing, thread.read) = (mark.followsAfter != nil, unread.read(mark))
             thread.unread = try unread.replyCount(in: thread, mark)
             thread.unreadMentions =
-                mentions.rest.isEmpty
-                ? UInt64(mentions.found.count { $0.row.hiddenIn == root })
+                mentions.count < ThreadView.countMax
+                ? UInt64(mentions.count { $0.row.hiddenIn == root })
                 : try unread.mentionCount(in: thread)
             return thread
         }

@@ -14,7 +14,7 @@ extension ShardLevel {
     package var keepsDeviceSecrets: Bool { isNewest }
     /// Wrong codes for turning a second factor off are counted apart.
     package var countsCodesApart: Bool { isNewest }
-    /// A mark reads a bounded number of rows, and seeks no unread reply if it passes none.
+    /// A mark settles in bounded steps, and lists what it leaves unread behind.
     package var boundsMarks: Bool { isNewest }
     /// Long conversations index their notices, and tally the messages that are unread for nobody.
     package var indexesHistory: Bool { isNewest }

@@ -67,6 +67,29 @@ import Testing
         }
     }
 
+    /// Ann ignores the first threads. With 100 of them, only her mentions can still be settled.
+    @Test("What is left unread makes nothing count that was read since", arguments: [1, 100])
+    func leftUnread(count: Int) throws {
+        try expectNoGrowth(from: 128) { world, size in
+            let roots = try world.submit(count + size, in: group) { _ in (ann, .text()) }
+            try world.submit(count, in: group) {
+                (ben, .reply(to: roots[$0], naming: $0 == 0 ? [ann] : []))
+            }
+            for start in stride(from: count, to: roots.count, by: 64) {
+                let seqs = try world.submit(64, in: group) {
+                    (ben, .reply(to: roots[start + $0], naming: [ann]))
+                }
+                try world.read(threads: roots[start..<start + 64], by: ann, in: group)
+                try world.mark(.conversation(delivered: 0, read: seqs[63]), by: ann, in: group)
+            }
+            let listed = try listing(world, as: ann, shows: [0, 0, UInt64(count), 1])
+            let first = MarkChange.thread(roots[0], read: .max, isFollowing: nil)
+            let marked = try world.rowsRead(marking: first, by: ann, in: group)
+            #expect(try world.counts(of: ann, in: group) == [0, 0, UInt64(count - 1), 0])
+            return count == 1 ? [listed, marked] : [listed]
+        }
+    }
+
     @Test func aMarkFarBehindOwnMessages() throws {
         try expectNoGrowth(from: 4_100) { world, size in
             let seqs = try world.submit(size, in: group) { _ in (ben, .text()) }
@@ -83,7 +106,7 @@ import Testing
             let root = try world.write(by: ann, to: group)
             try world.submit(size, in: group) { _ in (ben, .reply(to: root, also: true)) }
             return try [
-                listing(world, as: ann, shows: [UInt64(size - 1_000), 0, 100, 0]),
+                listing(world, as: ann, shows: [0, 0, 100, 0]),
                 listing(world, as: cleo, shows: [UInt64(size + 1), 0, 0, 0]),
                 world.rowsRead {
                     let threads = try $0.threads.threads(of: [root], in: group, asker: cleo)

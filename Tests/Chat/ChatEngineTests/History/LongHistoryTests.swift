@@ -120,38 +120,100 @@ import Testing
         let users = users
         let seqs = try world.submit(600, in: group) { (users[$0 % 2], .text()) }
         try world.submit(600, in: group) { (users[0], .erase(seqs[$0])) }
-        let tallies = KeySchema.shortcuts(group)[2]
-        #expect(try shortcuts().contains { $0.starts(with: tallies) })
+        let root = try world.write(by: users[0], to: group)
+        try world.submit(3, in: group) { _ in (users[1], .reply(to: root, also: true)) }
+        let tallies = KeySchema.shortcuts(group)[2...]
+        for prefix in tallies { #expect(try shortcuts().contains { $0.starts(with: prefix) }) }
         try world.run(.people(.delete(group, by: users[0])))
         while let step = try world.ask.retention.duePurge(of: group) { try world.run(step.command) }
-        #expect(try !shortcuts().contains { $0.starts(with: tallies) })
+        for prefix in tallies { #expect(try !shortcuts().contains { $0.starts(with: prefix) }) }
     }
 
-    @Test("One reply behind thousands that are read is not lost, and marks catch up with them")
+    @Test("One reply behind many that the last release has seen read counts once")
     mutating func heldBack() throws {
         let (ann, ben) = (users[0], users[1])
+        world.level = .previous
         _ = try world.group([ann, ben])
-        let roots = try world.submit(1_200, in: group) { _ in (ann, .text()) }
-        try world.submit(1_200, in: group) { (ben, .reply(to: roots[$0], naming: [ann])) }
+        let roots = try world.submit(1_100, in: group) { _ in (ann, .text()) }
+        try world.submit(1_100, in: group) { (ben, .reply(to: roots[$0], naming: [ann])) }
+        try world.read(threads: roots[1...], by: ann, in: group)
         try world.mark(.conversation(delivered: 0, read: .max), by: ann, in: group)
-        func read(_ root: EntrySequence) -> Command {
-            .markPart(conversation: group, user: ann, .thread(root, read: .max, isFollowing: nil))
-        }
-        for start in stride(from: 1, to: 1_200, by: 20) {
-            _ = try world.run(roots[start...].prefix(20).map(read))
-        }
-        #expect(try world.counts(of: ann, in: group) == [0, 0, 100, 100])
+        world.level = .newest
+        #expect(try world.counts(of: ann, in: group) == [0, 0, 1, 1])
         let listed = try world.ask.threads.unreadThreads(in: group, asker: ann)
-        #expect(listed?.threads.map(\.root) == [roots[0]])
-        let empty = try #require(
-            try world.ask.mentions.mentions(in: group, asker: ann, anchor: .newest, areUnread: true)
-        )
-        #expect(empty.entries.isEmpty && empty.hasMore)
-        let edge = try #require(empty.covered).lowerBound
-        let next = try world.ask.mentions.mentions(
-            in: group, asker: ann, anchor: .before(edge), areUnread: true)
-        #expect(next?.entries.map(\.body.thread?.root) == [roots[0]])
-        try world.run(read(roots[0]))
+        #expect(listed?.threads.map(\.root) == [roots[0]] && listed?.hasMore == false)
+        let page = try world.ask.mentions.mentions(
+            in: group, asker: ann, anchor: .newest, areUnread: true)
+        #expect(page?.entries.map(\.body.thread?.root) == [roots[0]])
+        try world.read(threads: roots[...0], by: ann, in: group)
         #expect(try world.counts(of: ann, in: group) == [0, 0, 0, 0])
+    }
+
+    @Test("Own messages do not count, however far a mark jumps", arguments: [10, 2_050, 4_190])
+    mutating func ownMessages(passed: Int) throws {
+        let (ann, ben) = (users[0], users[1])
+        _ = try world.group([ann, ben])
+        let seqs = try world.submit(4_200, in: group) { ($0 % 10 == 9 ? ann : ben, .text()) }
+        try world.mark(.conversation(delivered: 0, read: seqs[passed - 1]), by: ann, in: group)
+        #expect(try world.counts(of: ann, in: group) == [UInt64(4_200 - passed) / 10 * 9, 0, 0, 0])
+    }
+
+    @Test("Own messages that have expired are not taken off the count")
+    mutating func expiredOwnMessages() throws {
+        let (ann, ben) = (users[0], users[1])
+        _ = try world.group([ann, ben])
+        try world.run(.retention(group, .choose(by: ann, Retention(text: Lifetime(ms: 7_200_000)))))
+        world.nowMs += 2 * 86_400_000
+        try world.submit(600, in: group) { ($0 % 10 == 9 ? ann : ben, .text()) }
+        world.nowMs += 7_000_000
+        let seqs = try world.submit(2_100, in: group) { ($0 % 10 == 9 ? ann : ben, .text()) }
+        world.nowMs += 3_600_000
+        for _ in 0..<10 {
+            let due = try world.ask.retention.dueRanges(in: group, received: 0, wallMs: world.nowMs)
+            if !due.isEmpty { _ = try world.run(due.map(\.command)) }
+        }
+        #expect(try world.counts(of: ann, in: group) == [1_890, 0, 0, 0])
+        try world.mark(.conversation(delivered: 0, read: seqs[9]), by: ann, in: group)
+        #expect(try world.counts(of: ann, in: group) == [1_881, 0, 0, 0])
+    }
+
+    /// The last release writes the first of them. Some blocks mix more threads than a tally lists.
+    @Test("Replies that are also in the conversation count as in a scan")
+    mutating func shownReplies() throws {
+        let users = Array(users.prefix(3))
+        world.level = .previous
+        _ = try world.group(users)
+        let roots = try world.submit(20, in: group) { (users[$0 % 2], .text()) }
+        var all: [(seq: EntrySequence, root: EntrySequence, sender: UserID)] = []
+        for (round, threadCount) in [2, 1, 20, 3, 1, 2].enumerated() {
+            if round == 1 { world.level = .newest }
+            func reply(_ number: Int) -> (root: EntrySequence, sender: UserID) {
+                (roots[number % threadCount], users[number % 50 == 7 ? 0 : 1])
+            }
+            let seqs = try world.submit(800, in: group) {
+                (reply($0).sender, .reply(to: reply($0).root, also: true))
+            }
+            all += seqs.enumerated().map { ($1, reply($0).root, reply($0).sender) }
+            if round == 3 {
+                let change = MarkChange.thread(roots[1], read: seqs[100], isFollowing: true)
+                try world.mark(change, by: users[2], in: group)
+            }
+        }
+        let gone = all.shuffled(using: &random).prefix(200).map(\.seq)
+        try world.submit(gone.count, in: group) { (users[0], .erase(gone[$0])) }
+        all.removeAll { gone.contains($0.seq) }
+        for read in [roots[19], all[1_000].seq, all[3_900].seq] {
+            for user in users {
+                try world.mark(.conversation(delivered: 0, read: read), by: user, in: group)
+                let state = try #require(try world.ask.changed(group, asker: user))
+                let unread = try all.count { reply in
+                    let mark = try ThreadMarkRow.read(
+                        world.rows, of: user, inThread: reply.root, group, .group)
+                    return reply.sender != user && reply.seq > max(state.read, mark.read)
+                        && reply.seq <= mark.followsAfter ?? .max
+                }
+                #expect(state.threads?.unread ?? 0 == UInt64(unread))
+            }
+        }
     }
 }

@@ -26,6 +26,19 @@ extension World {
         return seqs
     }
 
+    /// Marks each of these threads as read.
+    mutating func read(
+        threads roots: ArraySlice<EntrySequence>, by user: UserID, in room: ConversationID
+    ) throws {
+        for start in stride(from: roots.startIndex, to: roots.endIndex, by: 50) {
+            let commands = roots[start...].prefix(50).map { root -> Command in
+                .markPart(
+                    conversation: room, user: user, .thread(root, read: .max, isFollowing: nil))
+            }
+            _ = try run(commands)
+        }
+    }
+
     /// The rows that a question reads.
     func rowsRead(by question: (ChatQueries<CountedRows>) throws -> Void) rethrows -> Int {
         let ask = ChatQueries(CountedRows(rows), limits: limits, shards: ShardMap(only: 3))
@@ -45,20 +58,29 @@ extension World {
         return view.count
     }
 
-    /// The four counts and what is settled, by walks of at most `looksMax` rows.
-    func glance(of user: UserID, in room: ConversationID, looksMax: Int) throws
-        -> (counts: [UInt64], settled: EntrySequence)?
+    /// Stores what a mark with other bounds would have settled.
+    mutating func settle(for user: UserID, in room: ConversationID, _ bounds: SettlingBounds) throws
+    {
+        guard let (head, member) = try rows.place(of: user, in: room), member.left == nil else {
+            return
+        }
+        var marks = try rows.marks(room, user, member)
+        let unread = Unread(of: user, in: room, head, marks, rows)
+        guard let threads = try unread.settledThreads(rechecks: true, bounds) else { return }
+        marks.threads = threads
+        rows.put(.conversations, KeySchema.marks(room, user), marks.encoded())
+        engine = ChatEngine(shard: engine.shard, limits: limits)
+    }
+
+    /// The seq up to which a member has read all that counts, and their marks.
+    func readWithThreads(by user: UserID, in room: ConversationID) throws
+        -> (seq: EntrySequence, marks: MarkRow)?
     {
         guard let (head, member) = try rows.place(of: user, in: room), member.left == nil else {
             return nil
         }
         let marks = try rows.marks(room, user, member)
-        let unread = Unread(of: user, in: room, head, marks, rows, looksMax: looksMax)
-        guard let found = try unread.counts().threads else { return nil }
-        return (
-            [found.unread, found.unreadMentions, found.unreadReplies, found.unreadReplyMentions],
-            marks.settled < marks.read ? try unread.settled() : marks.read
-        )
+        return (try Unread(of: user, in: room, head, marks, rows).readWithThreads(), marks)
     }
 
     /// The entries of all pages with a filter, ascending.

@@ -1,7 +1,8 @@
 import Bytes
-import ChatEngine
 import ChatModel
 import Testing
+
+@testable import ChatEngine
 
 /// Compares all counts and pages of threads with a scan of the entries.
 @Suite struct ThreadModelTests {
@@ -11,11 +12,13 @@ import Testing
     private var model = DumbThreads([], isDirect: false)
     private var room = Make.conversation(1)
 
-    /// Every third conversation is a direct one. In every second, what all have read expires.
+    /// Every third conversation is a direct one. In every second, what all have read expires. The
+    /// last release writes the first steps. Later, backlogs also move by tiny steps.
     @Test(arguments: 1...6 as ClosedRange<UInt64>)
     mutating func countsAndPagesAreThoseOfAScan(seed: UInt64) throws {
         random = SplitMix64(seed: seed)
         let isDirect = seed % 3 == 0
+        world.level = .previous
         room = try isDirect ? world.direct(users[0], users[1]) : world.group(Array(users.prefix(3)))
         model = DumbThreads(isDirect ? Array(users.prefix(2)) : [], isDirect: isDirect)
         let lifetime = seed % 2 == 0 ? Lifetime(endsWhenReceived: true) : Lifetime(ms: 7_200_000)
@@ -24,7 +27,9 @@ import Testing
         model.take(try world.entries(of: room))
         var sums: [UInt64] = [0, 0, 0, 0]
         for step in 0..<450 {
+            if step == 100 { world.level = .newest }
             try change()
+            if step >= 100, step % 3 == 0 { try settle(users[number(0...3)]) }
             model.take(try world.entries(of: room))
             let hint: Comment = "seed \(seed), step \(step)"
             for user in users where model.members[user] != nil {
@@ -39,7 +44,7 @@ import Testing
             else { continue }
             try checkThatCountsLeadSomewhere(user, hint)
             try checkPages(user, hint)
-            try checkThatShortWalksErrUpwards(user, hint)
+            try checkWhatIsRead(user, hint)
         }
         #expect(sums.allSatisfy { $0 > 50 }, "seed \(seed): \(sums)")
     }
@@ -154,16 +159,21 @@ import Testing
         #expect(try cleared.counts(of: user, in: room) == [0, 0, 0, 0], hint)
     }
 
-    private func checkThatShortWalksErrUpwards(_ user: UserID, _ hint: Comment) throws {
-        guard let short = try world.glance(of: user, in: room, looksMax: 2),
-            let whole = try world.glance(of: user, in: room, looksMax: .max)
-        else { return }
+    private mutating func settle(_ user: UserID) throws {
+        let bounds = SettlingBounds(
+            lagMin: 1, looksMax: number(1...4), entriesMax: number(1...30), leftMax: number(1...4))
+        try world.settle(for: user, in: room, bounds)
+    }
+
+    private func checkWhatIsRead(_ user: UserID, _ hint: Comment) throws {
+        guard let (seq, marks) = try world.readWithThreads(by: user, in: room) else { return }
         let due = model.due(user)
-        #expect(zip(short.counts, due.counts).allSatisfy { $0 >= $1 }, hint)
-        let state = try #require(try world.ask.changed(room, asker: user))
         let first = (due.replies + due.replyMentions).min() ?? .max
-        #expect(whole.settled == min(first - 1, state.read), hint)
-        #expect(short.settled <= whole.settled, hint)
+        #expect(seq == min(first - 1, marks.read), hint)
+        guard world.level == .previous, let threads = marks.threads else { return }
+        // The last release must be able to use this row.
+        #expect(threads == .init(read: threads.read, settled: threads.followed.settled), hint)
+        #expect(threads.followed.settled <= seq, hint)
     }
 
     private func checkPages(_ user: UserID, _ hint: Comment) throws {

@@ -45,6 +45,7 @@ enum ChatRowKind: UInt16, CaseIterable {
     case indexStart = 0x0221
     case notice = 0x0222
     case tally = 0x0223
+    case shownTally = 0x0224
 
     case profile = 0x0300
     case credential = 0x0301
@@ -165,6 +166,10 @@ enum ChatRowKind: UInt16, CaseIterable {
             define(
                 "tally", .conversation, [.number("size"), .number("after seq"), .id("sender")],
                 .row(Tally.self), .older)
+        case .shownTally:
+            define(
+                "shown tally", .conversation, [.number("size"), .number("after seq")],
+                .row(ShownTally.self), .older)
         case .profile: define("profile", .user, [], .row(ProfileRow.self), .newer(.profile))
         case .credential:
             define("credential", .user, [], .secret("passwordHash"), .newer(.password))

@@ -39,7 +39,10 @@ extension MarkRow: FieldRecord {
         [
             "delivered": delivered, "read": read, "readM": readM, "own": own, "turn": turn,
             "ownReplies": ownReplies > 0 ? ownReplies : nil, "threadsRead": threads?.read,
-            "settled": threads?.settled,
+            "settled": threads?.followed.settled,
+            "leftThreads": followed.left.isEmpty ? nil : followed.left,
+            "mentionsSettled": mentions.settled == followed.settled ? nil : mentions.settled,
+            "leftMentions": mentions.left.isEmpty ? nil : mentions.left,
         ]
     }
 }

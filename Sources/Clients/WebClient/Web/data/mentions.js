@@ -198,7 +198,7 @@ export class Mentions {
     store.changed();
   }
 
-  fill({ entries, moreAfter, lastSeq }) {
+  fill({ entries, moreAfter }) {
     const { store, known, from, upTo } = this;
     const found = entries.filter(
       ({ seq, isHidden, from: author }) =>
@@ -213,7 +213,7 @@ export class Mentions {
     for (const { edit } of found.length > this.hidden ? this.waiting : [])
       if (names(edit, store.me.id) && !known.get(number(edit.target)))
         known.delete(number(edit.target));
-    this.from = Math.max(from, moreAfter ? number(lastSeq) || entries.at(-1).seq : upTo);
+    this.from = Math.max(from, moreAfter ? entries.at(-1).seq : upTo);
     this.hidden = this.from < upTo ? Math.max(1, this.hidden - found.length) : 0;
     if (this.hidden) store.learnSoon(this.c);
   }

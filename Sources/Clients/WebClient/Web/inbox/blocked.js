@@ -67,11 +67,10 @@ export class Blocked {
 
   async #settleMentions(c) {
     for (let after = 0; after !== undefined; ) {
-      const page = await c.mentions.page({ after, limit: PAGE, unread: true });
-      const { entries, moreAfter, lastSeq } = page;
+      const { entries, moreAfter } = await c.mentions.page({ after, limit: PAGE, unread: true });
       for (const { seq } of entries.filter((entry) => this.#isBlocked(entry)))
         this.#store.marks.change(c, { mention: seq });
-      after = moreAfter ? (lastSeq ?? entries.at(-1)?.seq) : undefined;
+      after = moreAfter ? entries.at(-1)?.seq : undefined;
     }
   }
 
