@@ -101,6 +101,43 @@ struct BacklogTests {
         }
     }
 
+    @Test("An answer of which the system has taken a part counts with its whole buffer")
+    func partlyTakenAnswer() async throws {
+        let node = Self.patientNode(budgetBytes: 32 << 20)
+        node.change { $0.entries = (1...7).map(FakeNode.longEntry) }
+        let pull = #"{"id":"p","pull":{"conversation":"\#(FakeNode.conversation)"}}"#
+        try await withGateway(node: node) { gateway in
+            let phone = try await gateway.session("phone")
+            try await phone.pause()
+            while node.budget.connections.bytes == 0 {
+                let sent = gateway.gateway.figures.framesSent
+                phone.say(pull)
+                try await wait(gateway) { gateway.gateway.figures.framesSent > sent }
+            }
+            #expect(node.budget.connections.bytes > 128 << 10)
+            phone.close()
+        }
+    }
+
+    @Test("Requests that never end count too")
+    func unfinishedRequests() async throws {
+        let node = Self.patientNode(budgetBytes: 512 << 10)
+        try await withGateway(node: node) { gateway in
+            var held: [TestConnection] = []
+            for _ in 0..<10 {
+                let connection = try await gateway.connect()
+                connection.send(
+                    "POST /v1/accounts HTTP/1.1\r\nHost: test.local\r\nContent-Length: 70000\r\n\r\n"
+                        + String(repeating: " ", count: 60_000))
+                held.append(connection)
+            }
+            try await wait(gateway) { gateway.gateway.figures.connectionsWithoutMemory >= 5 }
+            #expect(node.budget.connections.bytes <= 256 << 10)
+            for connection in held { connection.close() }
+            try await wait(gateway) { node.budget.connections.bytes == 0 }
+        }
+    }
+
     @Test("Frames that never end count too")
     func unfinishedFrames() async throws {
         let node = Self.patientNode(budgetBytes: 512 << 10)

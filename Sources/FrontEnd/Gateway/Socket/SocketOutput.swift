@@ -34,6 +34,8 @@ final class SocketOutput {
     private var handedBytes: Int = 0
     private var flushedBytes: Int = 0
     private(set) var takenBytes: Int = 0
+    /// The largest buffer of its own that the channel may still have.
+    private var bufferBytes: Int = 0
     /// The channel had a backlog when it was last asked.
     private(set) var isBehind: Bool = false
     private var progressMs: Milliseconds = 0
@@ -48,8 +50,9 @@ final class SocketOutput {
         return (handedBytes &- sentBytes &+ (gathered?.readableBytes ?? 0), progressMs)
     }
 
-    /// The bytes that the channel had left when it was last asked.
-    var knownBacklogBytes: Int { isBehind ? handedBytes &- takenBytes : 0 }
+    /// The memory of what the channel had left when it was last asked. A buffer stays whole until
+    /// the system has taken its last byte.
+    var knownBacklogBytes: Int { isBehind ? handedBytes &- takenBytes &+ bufferBytes : 0 }
 
     /// Adds frames that other sockets may have too. A slow reader keeps them by reference.
     func write(_ frames: ByteBuffer, count: Int) {
@@ -72,7 +75,8 @@ final class SocketOutput {
         var buffer =
             gathered.take() ?? ByteBufferAllocator().buffer(capacity: header + payload.count)
         WebSocketFrame.append(opcode, payload, to: &buffer)
-        (gathered, sharedBytes) = (buffer, 0)
+        (sharedBytes, bufferBytes) = (0, max(bufferBytes, buffer.capacity))
+        gathered = buffer
     }
 
     /// Sends what was written.
@@ -118,6 +122,7 @@ final class SocketOutput {
         // TLS adds bytes to what waits, so this can seem to fall.
         if taken > takenBytes { (takenBytes, progressMs) = (taken, loop.nowMs) }
         (isBehind, measuredTurn) = (takenBytes < flushedBytes, loop.turn)
+        if unsent == 0 { bufferBytes = gathered?.capacity ?? 0 }
         dueMs = isBehind ? loop.nowMs + Self.trustMs : nil
     }
 }
