@@ -35,22 +35,17 @@ extension SearchIndexer {
 
     /// True when the batch is worked off.
     private func workOffBatch(_ budget: inout Int) -> Bool {
-        if batchPlace < batch.touches.count {
-            let queries = Result { try rows }
-            while batchPlace < batch.touches.count {
-                if budget <= 0 { return false }
-                if workOffTouch(queries, &budget) { batchPlace += 1 }
-                if batchPlace % 8 == 0 { pause() }
-            }
+        while batchPlace < batch.touches.count {
+            if budget <= 0 { return false }
+            if workOffTouch(&budget) { batchPlace += 1 }
+            if batchPlace % 8 == 0 { pause() }
         }
         endBatch()
         return true
     }
 
     /// True when all entries of the next touch were looked at.
-    private func workOffTouch(
-        _ queries: Result<ChatQueries<ClusterRows>, any Error>, _ budget: inout Int
-    ) -> Bool {
+    private func workOffTouch(_ budget: inout Int) -> Bool {
         let touch = batch.touches[batchPlace]
         guard let shard = shard(touch.shard), !shard.mustRebuild else { return true }
         let first = touch.seqs.lowerBound
@@ -65,7 +60,8 @@ extension SearchIndexer {
             if let entry = touch.entry, batch.replaced[touch.shard] == nil {
                 take(first, entry)
             } else {
-                try queries.get().search.visitEntries(of: touch.conversation, first...last, take)
+                // Rows that were kept across a pause or a commit would keep flushed memtables too.
+                try rows.search.visitEntries(of: touch.conversation, first...last, take)
             }
         } catch is RemoteError, TreeError.notHeld {
             // The shard was dropped since, as the next batch will tell.
