@@ -79,9 +79,11 @@ package struct NodeConfiguration: Sendable {
     /// The size of one memtable. Writers are slowed down while all together hold twice as much.
     package var memtableBytes: Int { min(memoryBudget / 8, 512 << 20) }
 
-    /// Half of the budget, less the 64 MiB that merges, indexing and the allocator need beside
-    /// memtables and caches. It is never less than a quarter.
-    package var blockCacheBytes: Int { max(memoryBudget / 4, memoryBudget / 2 - (64 << 20)) }
+    /// Half of the budget, less the 80 MiB that the program, merges, indexing and the allocator need
+    /// beside memtables and caches. A small budget still gives it a quarter, up to 32 MiB.
+    package var blockCacheBytes: Int {
+        max(min(memoryBudget / 4, 32 << 20), memoryBudget / 2 - (80 << 20))
+    }
 
     package var diskPolicy: DiskPolicy {
         DiskPolicy(

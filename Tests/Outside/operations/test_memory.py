@@ -12,6 +12,9 @@ from servers import wait_until
 
 pytestmark = pytest.mark.slow
 
+# Hundreds of passwords at their real cost would take minutes.
+OPTIONS = ("--memory", "256", "--password-hashing", "weak")
+
 
 def allowed_megabytes(sockets: int) -> float:
     """What the manual says to plan for with `memory: 256`."""
@@ -23,7 +26,7 @@ def test_thousands_of_phones_stop_reading(serve: Serve) -> None:
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     assert hard > 8_000, f"this test needs a hard limit of 8,000 files, not {hard}"
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    server = serve("--memory", "256")
+    server = serve(*OPTIONS)
     site = Site(server.url)
     seats = seat_in_pairs(site, 600)
     asyncio.run(write_history(seats, 20))
@@ -44,7 +47,7 @@ def test_thousands_of_phones_stop_reading(serve: Serve) -> None:
 @pytest.mark.parametrize(("people", "limits"), [(200, "on"), (20, "off")])
 def test_many_send_long_messages(serve: Serve, people: int, limits: str) -> None:
     """Messages of 16,000 bytes for 30 seconds, as fast as they are taken."""
-    server = serve("--memory", "256", "--rate-limits", limits)
+    server = serve(*OPTIONS, "--rate-limits", limits)
     site = Site(server.url)
     seats = seat_in_pairs(site, people)
     with bystander(site) as outcomes:
