@@ -47,10 +47,10 @@ extension Tree {
             [self] place, pacer throws(TableError) in
             try writeTables(of: frozen.memtable.parts[place], at: place, above: view, pacer)
         }
-        // A backup waits for a memtable that was cut early. A full one means that writers are
-        // busy, and they need the other processors.
+        // A backup waits for a memtable that was cut early. One that is nearly full means that
+        // writers are busy, and they need the other processors.
         let bytes = frozen.memtable.bytes
-        if bytes >= options.sliceBytes, bytes < options.memtableBytes {
+        if bytes >= options.sliceBytes, 8 * bytes < 7 * options.memtableBytes {
             compactionLane.submit { [weak flush, compactionPacer] in
                 flush?.work(pacedBy: compactionPacer)
             }
