@@ -150,11 +150,6 @@ package final class Tree: Sendable {
     /// Bytes in the memtable that takes writes.
     package var memtableBytes: Int { state.withLock { $0.view.active.bytes } }
 
-    /// Bytes in all memtables, the frozen ones included.
-    package var unflushedBytes: Int {
-        state.withLock { $0.view.frozen.reduce($0.view.active.bytes) { $0 + $1.memtable.bytes } }
-    }
-
     /// True when the memtable has reached its size, or scans lose too much time in it.
     package var shouldCut: Bool {
         state.withLock { $0.view.active.bytes >= options.memtableBytes || $0.view.active.isClogged }

@@ -94,6 +94,21 @@ package struct QuarantinedTable: Equatable, Sendable {
     package var corruption: TreeError
 }
 
+/// The work that waits in a tree, at one moment.
+package struct TreeLoad {
+    /// See ``Tree/memtableBytes``.
+    package let memtableBytes: Int
+    /// Bytes in all memtables, the frozen ones included.
+    package let unflushedBytes: Int
+    /// See ``Tree/levelZeroTables``.
+    package let levelZeroTables: Int
+    /// ``Tree/debt`` in terms of what is much: four times what makes compaction go at full speed,
+    /// or all bytes of the tree when that is more.
+    package let debtShare: Double
+    /// See ``Tree/shortage``.
+    package let hasShortage: Bool
+}
+
 extension Tree {
     /// A reading of the whole tree. Linear in the number of tables.
     package var statistics: TreeStatistics {
@@ -144,13 +159,19 @@ extension Tree {
     /// owner slows down or refuses writes by it; the tree itself never delays anybody. Cheap.
     package var debt: UInt64 { state.withLock { dueBytes($0) } }
 
-    /// ``debt`` in terms of what is much: four times what makes compaction go at full speed, or all
-    /// bytes of the tree when that is more. Cheap.
-    package var debtShare: Double {
-        let (due, total) = state.withLock { state in
-            (dueBytes(state), state.view.keyspaces.reduce(0) { $0 + $1.shape.bytes })
+    /// What an owner slows writers down by. Cheap.
+    package var load: TreeLoad {
+        state.withLock { state in
+            let (view, active) = (state.view, state.view.active.bytes)
+            let total = view.keyspaces.reduce(0) { $0 + $1.shape.bytes }
+            return TreeLoad(
+                memtableBytes: active,
+                unflushedBytes: view.frozen.reduce(active) { $0 + $1.memtable.bytes },
+                levelZeroTables: levelZeroTables(state),
+                debtShare: Double(dueBytes(state))
+                    / Double(max(1, 4 * options.fullPaceDebt, total)),
+                hasShortage: state.shortage != nil)
         }
-        return Double(due) / Double(max(1, 4 * options.fullPaceDebt, total))
     }
 
     func dueBytes(_ state: State) -> UInt64 {

@@ -160,16 +160,16 @@ import Testing
                 batch.put(
                     Commands.first, key: [UInt8(index)], value: [UInt8](repeating: 1, count: 200))
             }
-            seen.append(store.pressure)
+            seen.append(store.load.pressure)
         }
-        #expect(seen.first == 0 && seen.last == 1 && store.areTablesBehind)
+        #expect(seen.first == 0 && seen.last == 1 && store.load.areTablesBehind)
         #expect(seen == seen.sorted())
         #expect(seen.filter { $0 > 0 && $0 < 1 }.count > 5)
         #expect(
             StoreFiles.slope(3, from: 1, to: 2) == 1 && StoreFiles.slope(0, from: 1, to: 2) == 0)
         store.cut()
         scheduler.runUntilIdle()
-        #expect(store.pressure == 0 && !store.areTablesBehind)
+        #expect(store.load.pressure == 0 && !store.load.areTablesBehind)
         store.close()
     }
 }

@@ -280,7 +280,7 @@ final class ApplyLoop: @unchecked Sendable {
     private func lookAtTables() {
         if isCutWanted ? files.cut() : files.cutIfNeeded(nowMs: nowMs) { didCut() }
         watchForLull()
-        let (pressure, isBehind) = (files.pressure, files.areTablesBehind)
+        let (pressure, isBehind) = files.load
         meters.note(pressure: pressure, areTablesBehind: isBehind)
         // While new commands are refused nothing is applied: it must be looked when that is over.
         if pressure == 0 && !isBehind || isLooking { return }

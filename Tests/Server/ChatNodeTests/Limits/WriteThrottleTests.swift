@@ -60,7 +60,7 @@ struct WriteThrottleTests {
             }
             peak.commands = max(peak.commands, node.store.meters.commandBytes)
             peak.changes = max(peak.changes, budget.changes.bytes)
-            peak.memtables = max(peak.memtables, node.store.tree.unflushedBytes)
+            peak.memtables = max(peak.memtables, node.store.tree.load.unflushedBytes)
             return answered == 8 * 150 && own.value.count == ownSent
         }
         #expect(ownSent > 2 && own.value.allSatisfy { $0.sent != nil })
