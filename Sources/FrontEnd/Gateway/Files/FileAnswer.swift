@@ -65,7 +65,7 @@ struct FileAnswer: Sendable {
     /// Bytes handed to the node, or read from it, at a time.
     static let pieceBytes = 256 << 10
     /// Read at a time while much waits in connections, so that more slow downloads fit the budget.
-    static let pageBytes: Int = 64 << 10
+    static let smallPieceBytes: Int = pieceBytes / 4
 
     var head: HTTPResponseHead
     let first: Piece

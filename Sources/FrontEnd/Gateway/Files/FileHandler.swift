@@ -231,7 +231,8 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private func read(_ rest: FileAnswer.Rest, on loop: any EventLoop) {
         let bound = NIOLoopBound(self, eventLoop: loop)
         let isTight = reception.house?.node?.budget.connections.isTight == true
-        rest.read(bytesMax: isTight ? FileAnswer.pageBytes : FileAnswer.pieceBytes) { result in
+        rest.read(bytesMax: isTight ? FileAnswer.smallPieceBytes : FileAnswer.pieceBytes) {
+            result in
             loop.execute {
                 switch result {
                 case .success(let piece): bound.value.proceed(.continuing(piece))
