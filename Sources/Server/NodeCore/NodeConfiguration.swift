@@ -79,8 +79,8 @@ package struct NodeConfiguration: Sendable {
     /// The size of one memtable. Writers are slowed down while all together hold twice as much.
     package var memtableBytes: Int { min(memoryBudget / 8, 512 << 20) }
 
-    /// Half of the budget, less the 80 MiB that the program, merges, indexing and the allocator need
-    /// beside memtables and caches. A small budget still gives it a quarter, up to 32 MiB.
+    /// Half of the budget, less the 80 MiB that the program, merges, indexing and the allocator
+    /// need beside memtables and caches. A small budget still gives it a quarter, up to 32 MiB.
     package var blockCacheBytes: Int {
         max(min(memoryBudget / 4, 32 << 20), memoryBudget / 2 - (80 << 20))
     }

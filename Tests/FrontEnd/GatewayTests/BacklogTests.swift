@@ -127,7 +127,7 @@ struct BacklogTests {
             for _ in 0..<10 {
                 let connection = try await gateway.connect()
                 connection.send(
-                    "POST /v1/accounts HTTP/1.1\r\nHost: test.local\r\nContent-Length: 70000\r\n\r\n"
+                    "POST /v1/accounts HTTP/1.1\r\nHost: a\r\nContent-Length: 70000\r\n\r\n"
                         + String(repeating: " ", count: 60_000))
                 held.append(connection)
             }

@@ -1,10 +1,10 @@
 import NIOCore
 import Session
 
-/// Counts what waits in an HTTP connection, and closes it if its client takes nothing of its answers
-/// for a whole interval. Its place is next to the channel, where what was written less what waits
-/// is what the system took. Of a long answer the system takes 32 KB at a time, so that is the least
-/// that a client must take.
+/// Counts what waits in an HTTP connection, and closes it if its client takes nothing of its
+/// answers for a whole interval. Its place is next to the channel, where what was written less what
+/// waits is what the system took. Of a long answer the system takes 32 KB at a time, so that is the
+/// least that a client must take.
 final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, ConnectionBacklogs.Holder {
     typealias InboundIn = ByteBuffer
     typealias OutboundIn = IOData
