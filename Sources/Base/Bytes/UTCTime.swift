@@ -12,7 +12,7 @@ package struct UTCTime: CustomStringConvertible {
         let (era, day) = (days + 719_468).quotientAndRemainder(dividingBy: 146_097)
         let leapDays: UInt64 = day / 1_460 - day / 36_524 + day / 146_096
         let year: UInt64 = (day - leapDays) / 365
-        let dayOfYear: UInt64 = day - year * 365 - year / 4 + year / 100
+        let dayOfYear: UInt64 = day - (year * 365 + year / 4 - year / 100)
         let month: UInt64 = (5 * dayOfYear + 2) / 153
         var text = [UInt8](String(era * 400 + year + month / 10).utf8)
         text.reserveCapacity(32)
