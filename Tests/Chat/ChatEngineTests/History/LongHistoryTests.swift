@@ -162,12 +162,17 @@ import Testing
     mutating func expiredOwnMessages() throws {
         let (ann, ben) = (users[0], users[1])
         _ = try world.group([ann, ben])
-        try world.run(.retention(group, .choose(by: ann, Retention(text: Lifetime(ms: 7_200_000)))))
-        world.nowMs += 2 * 86_400_000
+        try world.run(.retention(group, .choose(by: ann, Retention(text: Lifetime(ms: 600_000)))))
+        func pass(minutes: Int) throws {
+            for _ in 0..<minutes {
+                world.nowMs += 60_000
+                _ = try world.run([])
+            }
+        }
         try world.submit(600, in: group) { ($0 % 10 == 9 ? ann : ben, .text()) }
-        world.nowMs += 7_000_000
+        try pass(minutes: 6)
         let seqs = try world.submit(2_100, in: group) { ($0 % 10 == 9 ? ann : ben, .text()) }
-        world.nowMs += 3_600_000
+        try pass(minutes: 6)
         for _ in 0..<10 {
             let due = try world.ask.retention.dueRanges(in: group, received: 0, wallMs: world.nowMs)
             if !due.isEmpty { _ = try world.run(due.map(\.command)) }
