@@ -1,5 +1,4 @@
 import NIOCore
-import Session
 
 /// Counts what waits in an HTTP connection, and closes it if its client takes nothing of its
 /// answers for a whole interval. Its place is next to the channel, where what was written less what
@@ -11,8 +10,6 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
     typealias OutboundOut = IOData
 
     private let interval: TimeAmount
-    /// A longer request is a file, which goes to the disk piece by piece.
-    private let requestBytesMax: Int
     private let backlogs: ConnectionBacklogs
     var entry: ConnectionBacklogs.Entry?
     private var context: ChannelHandlerContext?
@@ -20,6 +17,8 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
     private var check: RepeatedTask?
     /// Bytes that have come since the last answer.
     private var requestBytes: Int = 0
+    /// They stay in memory, unlike those of a file.
+    private var isRequestHeld: Bool = false
     private var writtenBytes = 0
     private var takenBytes = 0
     /// The largest buffer that may still wait. It stays whole until its last byte is taken.
@@ -28,10 +27,20 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
     private var stalls = 0
     private static let looksPerInterval = 3
 
-    init(_ configuration: GatewayConfiguration, backlogs: ConnectionBacklogs) {
-        interval = configuration.stallTimeout
-        requestBytesMax = configuration.bodyBytesMax + configuration.headerBytesMax
+    init(interval: TimeAmount, backlogs: ConnectionBacklogs) {
+        self.interval = interval
         self.backlogs = backlogs
+    }
+
+    /// Counts the connection's present request until its answer begins.
+    static func countRequest(of channel: any Channel) {
+        channel.eventLoop.execute {
+            guard let handler = try? channel.pipeline.syncOperations.handler(type: Self.self),
+                let context = handler.context
+            else { return }
+            handler.isRequestHeld = true
+            handler.noteBacklog(context)
+        }
     }
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
@@ -45,13 +54,14 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         requestBytes &+= unwrapInboundIn(data).readableBytes
         context.fireChannelRead(data)
-        if requestBytes > BacklogBudget.shortBytesMax { noteBacklog(context) }
+        if isRequestHeld { noteBacklog(context) }
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         let bytes = unwrapOutboundIn(data)
         if case .byteBuffer(let buffer) = bytes { bufferBytes = max(bufferBytes, buffer.capacity) }
-        (writtenBytes, requestBytes) = (writtenBytes &+ bytes.readableBytes, 0)
+        writtenBytes &+= bytes.readableBytes
+        (requestBytes, isRequestHeld) = (0, false)
         context.write(data, promise: promise)
     }
 
@@ -64,8 +74,7 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
         guard let context, context.channel.isActive else { return (0, 0) }
         let unsent = unsent(context)
         if unsent == 0 { bufferBytes = 0 }
-        let isHeld = requestBytes > BacklogBudget.shortBytesMax && requestBytes <= requestBytesMax
-        let held = isHeld ? requestBytes : 0
+        let held = isRequestHeld ? requestBytes : 0
         return (max(unsent, bufferBytes) + held, writtenBytes &- unsent &+ held)
     }
 

@@ -122,7 +122,7 @@ struct FrontDesk {
     ) async throws -> Response {
         if request.method == .post, CallEnvelope.isPosted(to: request.uri.path) {
             return try await ProblemMiddleware().handle(request, context: context) { request, _ in
-                try await routes.respond(to: opened(request), context: context)
+                try await routes.respond(to: opened(request, context), context: context)
             }
         }
         var head = request.head
@@ -136,8 +136,8 @@ struct FrontDesk {
     }
 
     /// The request inside an envelope.
-    private func opened(_ request: Request) async throws -> Request {
-        let bytes = try await request.wholeBody(upTo: reception.configuration.bodyBytesMax)
+    private func opened(_ request: Request, _ context: GatewayContext) async throws -> Request {
+        let bytes = try await request.wholeBody(upTo: reception.configuration.bodyBytesMax, context)
         guard let call = CallEnvelope(path: request.uri.path, body: bytes).call,
             let method = HTTPRequest.Method(call.method)
         else {

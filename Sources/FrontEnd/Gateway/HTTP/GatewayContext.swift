@@ -11,20 +11,20 @@ struct GatewayContext: RequestContext {
     var coreContext: CoreRequestContextStorage
     /// The address at the other end of the connection, without its port.
     let peer: IPAddress?
-    let loop: any EventLoop
+    let channel: any Channel
     /// Who asks; ``FrontDesk`` finds it out before anything else.
     var caller: Caller
 
     init(source: ApplicationRequestContextSource) {
         coreContext = CoreRequestContextStorage(source: source)
         peer = source.channel.peer
-        loop = source.channel.eventLoop
+        channel = source.channel
         caller = Caller(peer: peer, isSecure: false, host: nil, trusted: [], field: { _ in [] })
     }
 
     /// Waits on the connection's event loop.
     func pause(_ time: TimeAmount) async {
-        try? await loop.scheduleTask(in: time) {}.futureResult.get()
+        try? await channel.eventLoop.scheduleTask(in: time) {}.futureResult.get()
     }
 }
 

@@ -3,14 +3,19 @@ import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import NIOCore
+import Session
 
 extension Request {
-    /// The whole body, within the limit.
-    func wholeBody(upTo bytesMax: Int) async throws -> [UInt8] {
+    /// The whole body, within the limit. A long one counts against the ``BacklogBudget``.
+    func wholeBody(upTo bytesMax: Int, _ context: GatewayContext) async throws -> [UInt8] {
         var tooLarge: ServiceError {
             ServiceError(.tooLarge, "the body is above \(bytesMax) bytes")
         }
-        if headers[.contentLength].flatMap(UInt64.init) ?? 0 > bytesMax { throw tooLarge }
+        let length = headers[.contentLength].flatMap(UInt64.init)
+        if length ?? 0 > bytesMax { throw tooLarge }
+        if length ?? .max > BacklogBudget.shortBytesMax {
+            StallHandler.countRequest(of: context.channel)
+        }
         return try await Self.receiving {
             do {
                 return [UInt8](buffer: try await body.collect(upTo: bytesMax))

@@ -37,7 +37,7 @@ final class Exchange: RoutedRequest {
     }
 
     func receive(upTo bytesMax: Int?) async throws -> [UInt8] {
-        try await request.wholeBody(upTo: bytesMax ?? configuration.bodyBytesMax)
+        try await request.wholeBody(upTo: bytesMax ?? configuration.bodyBytesMax, context)
     }
 
     func stream(_ take: ([UInt8]) async throws -> Void) async throws {

@@ -111,7 +111,7 @@ enum MediaRoutes {
         let head = try HTTPResponse(download.head)
         return Response(
             status: head.status, headers: head.headerFields,
-            body: body(from: download.first, on: exchange.context.loop))
+            body: body(from: download.first, on: exchange.context.channel.eventLoop))
     }
 
     /// Reads a piece at a time, as fast as the client takes it.
