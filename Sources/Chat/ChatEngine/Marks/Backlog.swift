@@ -20,6 +20,8 @@ struct SettlingBounds {
     /// A backlog stays so many entries behind, which spares most marks any search.
     var lagMin: UInt64 = 64
     var looksMax: Int = 256
+    /// A thread that begins with more replies that do not count is listed, and left to readers.
+    var skipsMax: Int = 64
     /// A scan of threads also pays for a tombstone at each earlier reply.
     var entriesMax: Int = 4_096
     var leftMax: Int = Backlog.leftMax
@@ -34,7 +36,7 @@ extension Unread {
     {
         guard var threads = marks.threads else { return nil }
         func isUnread(_ root: EntrySequence) throws -> Bool {
-            try followedReplies(in: root, upTo: 1).count > 0
+            try followedReplies(in: root, upTo: 1, skipsMax: bounds.skipsMax).count > 0
         }
         func unsettled(_ backlog: Backlog) -> Range<EntrySequence>? {
             let isDue =
@@ -44,6 +46,13 @@ extension Unread {
         if rechecks {
             threads.followed.left = try threads.followed.left.filter(isUnread)
             threads.mentions.left = try threads.mentions.left.filter(isMentioned)
+        }
+        // What has expired must not keep a list full.
+        if threads.followed.left.count == bounds.leftMax {
+            try threads.followed.left.trimPrefix { try !isUnread($0) }
+        }
+        if threads.mentions.left.count == bounds.leftMax {
+            try threads.mentions.left.trimPrefix { try !isMentioned(at: $0) }
         }
         if let seqs = unsettled(threads.followed)?.prefix(bounds.entriesMax) {
             var (left, settled, looks) = (threads.followed.left, seqs.upperBound - 1, 0)

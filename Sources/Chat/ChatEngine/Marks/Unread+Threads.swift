@@ -79,22 +79,29 @@ extension Unread {
         return Set(followed.map(\.root) + named.compactMap(\.row.hiddenIn))
     }
 
-    /// Counts up to `count` replies, and none unless the member follows.
-    func followedReplies(in root: EntrySequence, upTo count: UInt64) throws -> UnreadReplies {
-        let mark = try mark(in: root)
-        guard mark.followsAfter != nil else { return UnreadReplies(root: root) }
-        return try replies(in: root, mark, upTo: count)
-    }
-
-    private func replies(in root: EntrySequence, _ mark: ThreadMarkRow, upTo count: UInt64) throws
+    /// Counts up to `count` replies, and none unless the member follows. A walk that has passed
+    /// over `skipsMax` replies counts the next, whatever it is.
+    func followedReplies(in root: EntrySequence, upTo count: UInt64, skipsMax: Int = .max) throws
         -> UnreadReplies
     {
-        var replies = UnreadReplies(root: root)
+        let mark = try mark(in: root)
+        guard mark.followsAfter != nil else { return UnreadReplies(root: root) }
+        return try replies(in: root, mark, upTo: count, skipsMax: skipsMax)
+    }
+
+    private func replies(
+        in root: EntrySequence, _ mark: ThreadMarkRow, upTo count: UInt64, skipsMax: Int = .max
+    ) throws
+        -> UnreadReplies
+    {
+        var (replies, skips) = (UnreadReplies(root: root), 0)
         let seqs = above(max(read(mark), mark.followsAfter ?? 0))
         try view.scanReplies(to: root, in: conversation, [seqs]) { seq, row in
-            guard isNews(row),
-                !row.isAlsoInConversation || (mark.followsAfter != nil && seq > marks.read)
-            else { return true }
+            let isHere = !row.isAlsoInConversation || (mark.followsAfter != nil && seq > marks.read)
+            guard isHere && isNews(row) || skips == skipsMax else {
+                skips += 1
+                return true
+            }
             (replies.count, replies.first) = (replies.count + 1, min(replies.first, seq))
             return replies.count < count
         }

@@ -90,6 +90,20 @@ import Testing
         }
     }
 
+    @Test func markingBehindManyOwnReplies() throws {
+        try expectNoGrowth(from: 300) { world, size in
+            let roots = try threads(2, &world)
+            try world.read(threads: roots[...], by: ann, in: group)
+            try world.submit(size, in: group) { _ in (ann, .reply(to: roots[0])) }
+            try world.submit(2, in: group) { (ben, .reply(to: roots[$0])) }
+            let reads = try [readAll, .thread(roots[1], read: .max, isFollowing: nil)].map {
+                try world.rowsRead(marking: $0, by: ann, in: group)
+            }
+            #expect(try world.counts(of: ann, in: group) == [0, 0, 1, 0])
+            return reads
+        }
+    }
+
     @Test func aMarkFarBehindOwnMessages() throws {
         try expectNoGrowth(from: 4_100) { world, size in
             let seqs = try world.submit(size, in: group) { _ in (ben, .text()) }
