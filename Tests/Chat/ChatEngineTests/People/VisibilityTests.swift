@@ -35,9 +35,10 @@ import Testing
     mutating func cost(isAskersLonger: Bool) throws {
         let (busy, quiet) = isAskersLonger ? (asker, imported) : (imported, asker)
         try add(quiet, toGroups: 1..<11)
-        try add(busy, toGroups: 100..<150)
+        // A list is read one page ahead, so this one reaches beyond that page.
+        try add(busy, toGroups: 100..<180)
         let before = try look(isSought: true)
-        try add(busy, toGroups: 150..<400)
+        try add(busy, toGroups: 180..<400)
         let after = try look(isSought: true)
         #expect(!before.isKnown && !after.isKnown)
         #expect(after.rowsRead == before.rowsRead)
