@@ -18,7 +18,7 @@ enum House {
     /// All other imports, by target.
     static let imports: [String: Set<String>] = [
         // Base
-        "Bytes": ["CLZ4", "CXXHash", "FoundationEssentials"],
+        "Bytes": ["CLZ4", "CXXHash"],
         "Platform": ["CLinux", "Glibc"],
         "Secrets": ["CCrypto", "FoundationEssentials"],
         "Encodings": ["Foundation"],

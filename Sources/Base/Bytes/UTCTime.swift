@@ -1,5 +1,3 @@
-import FoundationEssentials
-
 /// A moment as people and other programs read it, to the second, in UTC.
 package struct UTCTime: CustomStringConvertible {
     /// By RFC 3339.
