@@ -3,6 +3,8 @@ import ChatModel
 import Fuzz
 import Testing
 
+@testable import WireProtocol
+
 @Suite struct DirectCodecTests {
     @Test("The direct decoder takes the frames that clients usually send")
     func usual() {
@@ -10,6 +12,21 @@ import Testing
             #expect(
                 FuzzFrames.clientFrame(seed) == .accepted,
                 "\(String(decoding: seed, as: UTF8.self))")
+        }
+    }
+
+    @Test("The direct decoder leaves what is missing, repeated or too long to SwiftProtobuf")
+    func unusual() {
+        let id = #""\#(UserID(high: 1, low: 2))""#
+        let frames = [
+            "{}", #"{"ping":{}}}"#, #"{"ping":{,}}"#, #"{"ping":{"new":1}}"#, #"{"ping":null}"#,
+            #"{"ping":{},"ping":{}}"#, #"{"watch":{},"unwatch":{}}"#, #"{"typing":{}}"#,
+            #"{"typing":{"conversation":\#(id),"conversation":\#(id)}}"#, #"{"send":{}}"#,
+            #"{"watch":{"users":[""]}}"#, #"{"watch":{"users":[\#(id),\#(id),\#(id)]}}"#,
+            #"{"unwatch":{"conversations":[\#(id),\#(id)],"conversations":[\#(id)]}}"#,
+        ]
+        for frame in frames {
+            #expect(FuzzFrames.clientFrame(Array(frame.utf8)) == .refused, "\(frame)")
         }
     }
 
@@ -45,7 +62,12 @@ import Testing
                     thread: flag() ? link : nil),
                 editedAtMs: flag() ? number() : nil, isErased: flag(), revision: number())
             (message.reactedSeq, message.replyToUser) = (number(), flag() ? id() : nil)
+            let state = try #require(PresenceState(rawValue: UInt8(1 + random.next() % 3)))
+            let position = FeedPosition(turns: (0..<random.next() % 3).map { _ in number() })
             let frames: [ServerFrame] = [
+                .typing(id(), id()), .done, .pong(serverTimeMs: number(), position: position),
+                .presence(
+                    PresenceView(user: id(), state: state, lastSeenMs: flag() ? number() : nil)),
                 .sent(
                     Sent(
                         conversation: id(), seq: number(), m: number(), atMs: number(), cid: id(),
@@ -57,8 +79,10 @@ import Testing
                         from: id(), atMs: number(), body: .message(message))),
             ]
             for frame in frames {
+                var out = ByteWriter()
+                let isDirect = DirectEncoder<JSONFieldWriter>.write(frame, id: nil, to: &out)
                 let isAlike = FuzzFrames.isWrittenAlike(frame, id: flag() ? text() : nil)
-                try #require(isAlike, "seed \(seed): \(frame)")
+                try #require(isDirect && isAlike, "seed \(seed): \(frame)")
             }
         }
     }

@@ -10,7 +10,7 @@ package enum FuzzFrames {
     /// Low limits, so that inputs reach them.
     private static var limits: Limits {
         var limits = Limits()
-        (limits.textBytes, limits.mentionsPerMessage) = (200, 3)
+        (limits.textBytes, limits.mentionsPerMessage, limits.membersPerCall) = (200, 3, 2)
         return limits
     }
 
@@ -26,6 +26,9 @@ package enum FuzzFrames {
                 MarkRequest(conversation: talk, delivered: 300, read: 0),
                 MarkRequest(conversation: talk, delivered: nil, read: 12, keepsThreads: true),
             ]),
+            .typing(talk), .ping,
+            .watch(conversations: [talk], users: [Samples.id(1), Samples.id(2)]),
+            .watch(conversations: [], users: []), .unwatch(conversations: [talk], users: []),
         ]
         let encoded = (sends + others).flatMap { body in
             WireEncoding.allCases.map {
@@ -37,7 +40,8 @@ package enum FuzzFrames {
             {"send": {"text": "\\u00e9\\ud840\\udc00\\/\\n", "cid": "\(cid)", "replyTo": 12, \
             "conversation": "\(talk.description.uppercased())", "mentions": [], "media": []}}
             """
-        return encoded + [Array(typed.utf8)]
+        let watch = #"{"watch":{"conversations":["\#(talk)"],"users":[]}}"#
+        return encoded + [typed, watch, #"{"ping": { } }"#].map { Array($0.utf8) }
     }
 
     /// Accepted if the direct decoder takes the input in one of the encodings.

@@ -1,8 +1,8 @@
 internal import Bytes
 internal import ChatModel
 
-/// Reads the frames that every message causes without a protobuf value in between: a `send` without
-/// files, and `mark`.
+/// Reads the most frequent frames without a protobuf value in between: a `send` without files,
+/// `mark`, `typing`, `watch`, `unwatch` and `ping`.
 ///
 /// It refuses nothing. Whatever is unknown, repeated, missing or beyond a limit is ``Unusual``, and
 /// ``ClientFrameDecoder`` then reads the frame with SwiftProtobuf and names the fault.
@@ -19,6 +19,17 @@ enum DirectDecoder<Scanner: FieldScanner & ~Escapable> {
                 try set(&body, to: .message(send(&scanner, limits)))
             } else if scanner.isAt(WireField(7, "mark")) {
                 try set(&body, to: .mark(marks(&scanner, limits)))
+            } else if scanner.isAt(WireField(8, "typing")) {
+                try set(&body, to: .typing(typing(&scanner)))
+            } else if scanner.isAt(WireField(11, "watch")) {
+                let (conversations, users) = try watched(&scanner, limits)
+                try set(&body, to: .watch(conversations: conversations, users: users))
+            } else if scanner.isAt(WireField(12, "unwatch")) {
+                let (conversations, users) = try watched(&scanner, limits)
+                try set(&body, to: .unwatch(conversations: conversations, users: users))
+            } else if scanner.isAt(WireField(14, "ping")) {
+                try scanner.message(isOutermost: false) { _ throws(Unusual) in throw Unusual() }
+                try set(&body, to: .ping)
             } else {
                 throw Unusual()
             }
@@ -40,20 +51,17 @@ enum DirectDecoder<Scanner: FieldScanner & ~Escapable> {
         var (root, isAlsoInConversation): (EntrySequence?, Bool?) = (nil, nil)
         try scanner.message(isOutermost: false) { scanner throws(Unusual) in
             if scanner.isAt(WireField(1, "conversation")) {
-                try set(&target, to: .conversation(scanner.text { Identifier(utf8: $0) }))
+                try set(&target, to: .conversation(identifier(&scanner)))
             } else if scanner.isAt(WireField(3, "cid")) {
-                try set(&cid, to: scanner.text { Identifier(utf8: $0) })
+                try set(&cid, to: identifier(&scanner))
             } else if scanner.isAt(WireField(4, "text")) {
                 try set(&text, to: scanner.text { MessageContent(utf8: $0) })
             } else if scanner.isAt(WireField(2, "user")) {
-                try set(&target, to: .user(scanner.text { Identifier(utf8: $0) }))
+                try set(&target, to: .user(identifier(&scanner)))
             } else if scanner.isAt(WireField(5, "replyTo")) {
                 try set(&replyTo, to: scanner.number())
             } else if scanner.isAt(WireField(6, "mentions")) {
-                try scanner.list { scanner throws(Unusual) in
-                    guard mentions.count < limits.mentionsPerMessage else { throw Unusual() }
-                    mentions.append(try scanner.text { Identifier(utf8: $0) })
-                }
+                try append(&scanner, to: &mentions, max: limits.mentionsPerMessage)
             } else if scanner.isAt(WireField(8, "encrypted")) {
                 try set(&encrypted, to: scanner.bytes())
             } else if scanner.isAt(WireField(9, "thread")) {
@@ -104,7 +112,7 @@ enum DirectDecoder<Scanner: FieldScanner & ~Escapable> {
         var (delivered, read): (EntrySequence?, EntrySequence?) = (nil, nil)
         try scanner.message(isOutermost: false) { scanner throws(Unusual) in
             if scanner.isAt(WireField(1, "conversation")) {
-                try set(&conversation, to: scanner.text { Identifier(utf8: $0) })
+                try set(&conversation, to: identifier(&scanner))
             } else if scanner.isAt(WireField(2, "delivered")) {
                 try set(&delivered, to: scanner.number())
             } else if scanner.isAt(WireField(3, "read")) {
@@ -119,6 +127,47 @@ enum DirectDecoder<Scanner: FieldScanner & ~Escapable> {
         return MarkRequest(
             conversation: conversation, delivered: delivered, read: read,
             keepsThreads: keepsThreads ?? false)
+    }
+
+    private static func typing(_ scanner: inout Scanner) throws(Unusual) -> ConversationID {
+        var conversation: ConversationID?
+        try scanner.message(isOutermost: false) { scanner throws(Unusual) in
+            guard scanner.isAt(WireField(1, "conversation")) else { throw Unusual() }
+            try set(&conversation, to: identifier(&scanner))
+        }
+        guard let conversation else { throw Unusual() }
+        return conversation
+    }
+
+    private static func watched(_ scanner: inout Scanner, _ limits: Limits) throws(Unusual)
+        -> ([ConversationID], [UserID])
+    {
+        var (conversations, users): ([ConversationID], [UserID]) = ([], [])
+        try scanner.message(isOutermost: false) { scanner throws(Unusual) in
+            if scanner.isAt(WireField(1, "conversations")) {
+                try append(&scanner, to: &conversations, max: limits.membersPerCall)
+            } else if scanner.isAt(WireField(2, "users")) {
+                try append(&scanner, to: &users, max: limits.membersPerCall)
+            } else {
+                throw Unusual()
+            }
+        }
+        return (conversations, users)
+    }
+
+    private static func append<Kind>(
+        _ scanner: inout Scanner, to ids: inout [Identifier<Kind>], max: Int
+    ) throws(Unusual) {
+        try scanner.list { scanner throws(Unusual) in
+            guard ids.count < max else { throw Unusual() }
+            ids.append(try identifier(&scanner))
+        }
+    }
+
+    private static func identifier<Kind>(_ scanner: inout Scanner) throws(Unusual)
+        -> Identifier<Kind>
+    {
+        try scanner.text { Identifier(utf8: $0) }
     }
 
     /// Sets a field that may stand only once.

@@ -1,9 +1,9 @@
 internal import Bytes
 internal import ChatModel
 
-/// Writes the frames that every message causes without a protobuf value in between: `sent`, `mark`,
-/// and the `entry` of a message that has no files or reactions. ``ServerFrameEncoder`` gives the
-/// same bytes through SwiftProtobuf, at ten times the cost.
+/// Writes the most frequent frames without a protobuf value in between: `sent`, `mark`, `typing`,
+/// `presence`, `pong`, `done`, and the `entry` of a message that has no files or reactions.
+/// ``ServerFrameEncoder`` gives the same bytes through SwiftProtobuf, at ten times the cost.
 enum DirectEncoder<Fields: FieldWriter> {
     /// Appends the frame; false, and nothing is appended, when it is none of these.
     static func write(_ frame: ServerFrame, id: String?, to out: inout ByteWriter) -> Bool {
@@ -16,6 +16,23 @@ enum DirectEncoder<Fields: FieldWriter> {
                 message.reactions.isEmpty
             else { return false }
             write(WireField(6, "entry"), id: id, &out) { put(entry, message, &$0) }
+        case .typing(let conversation, let user):
+            write(WireField(9, "typing"), id: id, &out) { out in
+                Fields.put(WireField(1, "conversation"), id: conversation, to: &out)
+                Fields.put(WireField(2, "user"), id: user, to: &out)
+            }
+        case .presence(let presence):
+            write(WireField(10, "presence"), id: id, &out) { put(presence, &$0) }
+        case .pong(let timeMs, let position):
+            write(WireField(13, "pong"), id: id, &out) { out in
+                if timeMs != 0 {
+                    Fields.put(WireField(1, "serverTimeMs"), number: timeMs, to: &out)
+                }
+                if case let token = position.token, !token.isEmpty {
+                    Fields.put(WireField(3, "position"), text: token, to: &out)
+                }
+            }
+        case .done: write(WireField(14, "done"), id: id, &out) { _ in }
         default: return false
         }
         return true
@@ -47,6 +64,20 @@ enum DirectEncoder<Fields: FieldWriter> {
         Fields.put(WireField(2, "user"), id: mark.user, to: &out)
         Fields.put(WireField(3, "delivered"), number: mark.delivered, to: &out)
         Fields.put(WireField(4, "read"), number: mark.read, to: &out)
+    }
+
+    private static func put(_ presence: PresenceView, _ out: inout ByteWriter) {
+        let name: StaticString =
+            switch presence.state {
+            case .offline: "OFFLINE"
+            case .away: "AWAY"
+            case .online: "ONLINE"
+            }
+        Fields.put(WireField(1, "user"), id: presence.user, to: &out)
+        Fields.put(WireField(2, "state"), value: presence.state.rawValue, named: name, to: &out)
+        if let lastSeenMs = presence.lastSeenMs {
+            Fields.put(WireField(3, "lastSeenMs"), number: lastSeenMs, to: &out)
+        }
     }
 
     private static func put(_ entry: Entry, _ message: Message, _ out: inout ByteWriter) {

@@ -106,11 +106,13 @@ struct JSONFieldScanner: FieldScanner, ~Escapable {
         isOutermost: Bool, _ body: (inout Self) throws(Unusual) -> Void
     ) throws(Unusual) {
         try expect("{")
-        repeat {
-            try readName()
-            try body(&self)
-        } while skip(",")
-        try expect("}")
+        if !skip("}") {
+            repeat {
+                try readName()
+                try body(&self)
+            } while skip(",")
+            try expect("}")
+        }
         if isOutermost, place < json.count { throw Unusual() }
     }
 

@@ -11,6 +11,9 @@ protocol FieldWriter {
     static func put(_ field: WireField, bytes: [UInt8], to out: inout ByteWriter)
     static func put<Kind>(_ field: WireField, id: Identifier<Kind>, to out: inout ByteWriter)
     static func put(_ field: WireField, ids: [UserID], to out: inout ByteWriter)
+    /// Appends a value of an enumeration.
+    static func put(
+        _ field: WireField, value: UInt8, named name: StaticString, to out: inout ByteWriter)
     /// Appends a message whose fields `body` puts; without a field, the outermost one.
     static func put(_ field: WireField?, to out: inout ByteWriter, body: (inout ByteWriter) -> Void)
 }
@@ -50,6 +53,12 @@ enum BinaryFieldWriter: FieldWriter {
 
     static func put(_ field: WireField, ids: [UserID], to out: inout ByteWriter) {
         for id in ids { put(field, id: id, to: &out) }
+    }
+
+    static func put(
+        _ field: WireField, value: UInt8, named name: StaticString, to out: inout ByteWriter
+    ) {
+        put(field, number: UInt64(value), to: &out)
     }
 
     @inline(__always)
@@ -125,6 +134,12 @@ enum JSONFieldWriter: FieldWriter {
             put(id, &out)
         }
         out.write(UInt8(ascii: "]"))
+    }
+
+    static func put(
+        _ field: WireField, value: UInt8, named name: StaticString, to out: inout ByteWriter
+    ) {
+        name.withBytes { put(field, utf8: $0, to: &out) }
     }
 
     @inline(__always)
