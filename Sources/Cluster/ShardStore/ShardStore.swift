@@ -346,7 +346,12 @@ package final class ShardStore: Sendable {
         applyBox.put(.job(.init(run: job)))
     }
 
-    /// The same for work whose amount is bounded by what was asked for.
+    /// The same for brief work that needs no disk. It may run on the calling thread, at once.
+    package func runBrief(_ job: @escaping @Sendable () -> Void) -> Bool {
+        applyBox.putBrief(.job(.init(run: job)))
+    }
+
+    /// As ``run(_:)``, for work whose amount is bounded by what was asked for.
     package func runCompletion(_ job: @escaping @Sendable () -> Void) {
         applyBox.putCompletion(.job(.init(run: job)))
     }

@@ -48,7 +48,15 @@ package final class LiveLane: @unchecked Sendable {
         store.run { [self] in add(job) }
     }
 
-    /// The same for work whose amount is bounded by what was asked for.
+    /// The same for a brief job that reads no rows. On a node with nothing else to do, the calling
+    /// thread runs it at once, so the caller must hold no lock that the job takes.
+    package func runBrief(_ job: @escaping @Sendable () -> Void) -> Bool {
+        // The caller must not be the one who has to work off a backlog.
+        if waiting.withLock({ $0.weight > 0 }) { return run(job) }
+        return store.runBrief { [self] in add(job) }
+    }
+
+    /// As ``run(_:)``, for work whose amount is bounded by what was asked for.
     package func runCompletion(_ job: @escaping @Sendable () -> Void) {
         store.runCompletion { [self] in add(job) }
     }

@@ -236,6 +236,47 @@ import Testing
         for lane in lanes + [loop] { lane.stop() }
     }
 
+    @Test("A brief item is drained by its sender, unless the lane or the mailbox has other work")
+    func briefItems() {
+        let lane = ThreadScheduler().hotLane("brief")
+        let (seen, gate, own) = (Mutex<[Int]>([]), Latch(), UInt(pthread_self()))
+        let mailbox = Mailbox<Int>(limit: 8, lane: lane) { items in
+            seen.withLock { $0 += items.map { UInt(pthread_self()) == own ? -$0 : $0 } }
+        }
+        #expect(mailbox.putBrief(1))
+        mailbox.expectCompletion()
+        #expect(mailbox.put(2, canWait: true) && mailbox.putBrief(3))
+        lane.submit { _ = gate.wait(.seconds(60)) }
+        #expect(mailbox.putBrief(4))
+        gate.open()
+        lane.stop()
+        #expect(!lane.runIfIdle {})
+        #expect(seen.withLock { $0 } == [-1, 2, 3, 4])
+    }
+
+    @Test("Brief items keep their sender's order, and never overlap other jobs")
+    func briefItemsOfMany() {
+        let scheduler = ThreadScheduler()
+        let (lane, last) = (scheduler.hotLane("brief"), Mutex([0, 0, 0]))
+        let mailbox = Mailbox<(Int, Int)>(limit: 1 << 20, lane: lane) { items in
+            let wasFree = last.withLockIfAvailable { last in
+                for (sender, number) in items where last[sender] == number { last[sender] += 1 }
+            }
+            #expect(wasFree != nil)
+        }
+        let senders = (0..<3).map { scheduler.lane("sender-\($0)") }
+        for (sender, thread) in senders.enumerated() {
+            thread.submit {
+                for number in 0..<20_000 {
+                    let item = (sender, number)
+                    _ = number % 50 == 0 ? mailbox.put(item) : mailbox.putBrief(item)
+                }
+            }
+        }
+        for thread in senders + [lane] { thread.stop() }
+        #expect(last.withLock { $0 } == [20_000, 20_000, 20_000])
+    }
+
     @Test("A hot lane that blocks holds up no other")
     func blockedLane() {
         let scheduler = ThreadScheduler()

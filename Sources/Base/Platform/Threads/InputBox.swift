@@ -41,6 +41,9 @@ package final class InputBox<Input: Sendable>: Sendable {
         mailbox.put(input, canWait: canWait)
     }
 
+    /// See ``Mailbox/putBrief(_:)``.
+    @inlinable package func putBrief(_ input: Input) -> Bool { mailbox.putBrief(input) }
+
     /// See ``Mailbox/expectCompletion()``.
     @inlinable package func expectCompletion() { mailbox.expectCompletion() }
 

@@ -43,6 +43,13 @@ package final class Mailbox<Item: Sendable>: Sendable {
         enqueue(item, isLimited: true, isHandedOver: false, canWait: canWait)
     }
 
+    /// As ``put(_:canWait:)``, for an item that is dealt with briefly and without the disk. If
+    /// nothing is ahead of it, the calling thread drains it at once; see ``Lane/runIfIdle(_:)``.
+    @inlinable package func putBrief(_ item: Item) -> Bool {
+        state.withLock { $0.items.isEmpty && !$0.isClosed } && lane.runIfIdle { drain([item]) }
+            || put(item)
+    }
+
     /// Promises that a completion will come, with which the items that can wait are drained. The
     /// lane calls this, and it holds until the next drain.
     @inlinable package func expectCompletion() {

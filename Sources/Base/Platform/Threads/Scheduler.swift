@@ -60,6 +60,9 @@ package protocol Lane: Sendable {
     /// As ``submit(_:)``, called by a job that has little left to do: if it runs on a thread that
     /// this lane shares, that thread may take this lane next, so that no other is woken.
     func handOver(_ job: @escaping @Sendable () -> Void)
+    /// Runs a brief job as this lane, but on the calling thread, which saves waking another. False,
+    /// and nothing has happened, unless the lane is hot and has nothing else to do.
+    func runIfIdle(_ job: () -> Void) -> Bool
     /// Runs `job` once, not before `delay` has passed.
     func submit(after delay: Duration, _ job: @escaping @Sendable () -> Void)
     /// Finishes the jobs submitted so far, drops timed ones and whatever is submitted later, and
@@ -71,4 +74,7 @@ package protocol Lane: Sendable {
 extension Lane {
     /// As any other job.
     package func handOver(_ job: @escaping @Sendable () -> Void) { submit(job) }
+
+    /// Jobs stay on the lane's own thread.
+    package func runIfIdle(_ job: () -> Void) -> Bool { false }
 }

@@ -13,7 +13,8 @@ import Glibc
 ///
 /// **Guests.** Other threads may promise to look, too. An event loop does so for a lane that never
 /// blocks, and looks once it has read its sockets. So does the thread that waits for timed jobs.
-/// A thread that waits for its own commit does so for any lane.
+/// A thread that waits for its own commit does so for any lane. And any thread may run one brief
+/// job of its own as a lane that is idle (``Lane/runIfIdle(_:)``).
 ///
 /// **Invariants.** A lane is run by one thread at a time. There are as many threads as lanes, so a
 /// lane that blocks on the disk holds up no other. For each lane in `runnable` there is a thread
@@ -106,6 +107,15 @@ final class SharedThreads: @unchecked Sendable {
         // Outside the lock, or the thread would wake up only to wait for it.
         if mustWake { monitor.notifyOne() }
         if isPromised { worker?.later? { [self] in lookFromEventLoop() } }
+    }
+
+    /// Takes an idle lane for one job, and leaves what has come meanwhile to another thread.
+    fileprivate func runIfIdle(_ job: () -> Void, as lane: SharedLane) -> Bool {
+        guard monitor.change({ _ in !lane.isStopped && !exchange(&lane.isQueued, with: true) })
+        else { return false }
+        job()
+        monitor.change { state in if giveBack(lane, &state) { wakeOne(state) } }
+        return true
     }
 
     /// Wakes a thread for one more runnable lane, under the lock.
@@ -208,10 +218,15 @@ final class SharedThreads: @unchecked Sendable {
         let promised = worker.hasPromised ? 1 : 0
         worker.hasPromised = false
         guard let lane = worker.lane.take() else { return promised }
+        return promised + (giveBack(lane, &state) ? 1 : 0)
+    }
+
+    /// True if the lane has more jobs, and so is runnable again.
+    private func giveBack(_ lane: SharedLane, _ state: inout State) -> Bool {
         lane.isQueued = !lane.jobs.isEmpty
         if lane.isQueued { state.runnable.append(lane) }
         if lane.isStopped { monitor.notifyAll() }
-        return promised + (lane.isQueued ? 1 : 0)
+        return lane.isQueued
     }
 
     // MARK: Guests
@@ -315,6 +330,8 @@ private final class SharedLane: Lane, @unchecked Sendable {
     func submit(after delay: Duration, _ job: @escaping @Sendable () -> Void) {
         threads.submit(job, to: self, after: delay)
     }
+
+    func runIfIdle(_ job: () -> Void) -> Bool { threads.runIfIdle(job, as: self) }
 
     func stop() { threads.stop(self) }
 }

@@ -101,7 +101,7 @@ final class LiveLookUps: Sendable {
                 guard try queries.mayType(user, in: id) else { return nil }
                 return .some(try queries.smallAudience(of: id, asker: user))
             }
-            if case .success(let known?) = audience { _ = shards.live.run { next(known) } }
+            if case .success(let known?) = audience { _ = shards.live.runBrief { next(known) } }
         })
     }
 }

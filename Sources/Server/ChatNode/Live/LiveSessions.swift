@@ -47,11 +47,11 @@ final class LiveSessions: Feature {
                 switchboard.detach(endpoint, isClean: isClean)
             }
         case .refreshPresence(let isActive):
-            _ = shards.live.run { [switchboard] in
+            _ = shards.live.runBrief { [switchboard] in
                 switchboard.presence.note(isActive ? .active : .away, of: endpoint)
             }
         case .unwatch(let conversations, let users):
-            _ = shards.live.run { [switchboard] in
+            _ = shards.live.runBrief { [switchboard] in
                 switchboard.hub.unwatch(endpoint, conversations: conversations, users: users)
                 switchboard.reviews.forget(endpoint, users: users)
             }
@@ -114,7 +114,7 @@ final class LiveSessions: Feature {
         if let refusal = quotas.work.refusal(of: .user(identity.user)) {
             return shards.refuse(answer, refusal)
         }
-        let isQueued = shards.live.run { [self] in
+        let isQueued = shards.live.runBrief { [self] in
             shards.read(.all, by: identity, answer) {
                 try $0.feeds.changes(for: identity.user, since: position, after: last)
             }
@@ -124,7 +124,7 @@ final class LiveSessions: Feature {
 
     /// How far events were handed to the event loops.
     func feedPosition(answer: @escaping Answer<FeedPosition>) {
-        let isQueued = shards.live.run { [switchboard] in
+        let isQueued = shards.live.runBrief { [switchboard] in
             answer(.success(switchboard.flushEvents()))
         }
         if !isQueued { shards.refuse(answer, .overloaded) }
@@ -147,7 +147,9 @@ final class LiveSessions: Feature {
             [names] in
             try PresenceQueries(chat: $0, asker: user, names: names).visible(of: users)
         } then: { [shards, switchboard] visible in
-            let isQueued = shards.live.run { switchboard.presence.show(visible, answer: answer) }
+            let isQueued = shards.live.runBrief {
+                switchboard.presence.show(visible, answer: answer)
+            }
             if !isQueued { answer(.failure(.overloaded)) }
         }
     }
@@ -174,7 +176,7 @@ final class LiveSessions: Feature {
             return try PresenceQueries(chat: queries, asker: user, names: names).rights(
                 toWatch: users, [])
         } then: { [shards, switchboard] rights in
-            let isQueued = shards.live.run {
+            let isQueued = shards.live.runBrief {
                 let seen = rights.users
                 if rights.isPartial {
                     switchboard.reviews.suspend(
