@@ -12,13 +12,14 @@ extension ChatQueries {
 
     /// The members of a small conversation that `asker` belongs to; nil for strangers and for
     /// conversations above ``Limits/smallGroupMembers``, where only watchers hear ephemeral events.
+    /// It throws if there are more than `rowsMax` members, the former ones included.
     package func smallAudience(
-        of conversation: ConversationID, asker: UserID
+        of conversation: ConversationID, asker: UserID, rowsMax: Int = .max
     ) throws -> Audience? {
         guard try isMember(asker, of: conversation), let head = try view.head(conversation),
             head.isSmall(limits)
         else { return nil }
-        return try audience(of: conversation)
+        return try view.audience(conversation, rowsMax: rowsMax)
     }
 
     /// Whether others may see that `user` is there, and when they were last.

@@ -177,8 +177,9 @@ extension RowView {
         }
     }
 
-    /// The present members.
-    func audience(_ conversation: ConversationID) throws -> Audience {
+    /// The present members. It throws after `rowsMax` rows of present and former ones.
+    func audience(_ conversation: ConversationID, rowsMax: Int = .max) throws -> Audience {
+        var rowsLeft = rowsMax
         var members: [UserID] = []
         var reaches: [Audience.Reach] = []
         var bots: [UserID] = []
@@ -186,6 +187,8 @@ extension RowView {
             return Audience(ascending: [])
         }
         try scanMembers(conversation) { user, row in
+            guard rowsLeft > 0 else { throw ServiceError.overloaded }
+            rowsLeft -= 1
             guard row.left == nil else { return true }
             members.append(user)
             reaches.append(row.reach)

@@ -275,6 +275,12 @@ package final class Shards: Sendable {
         Result { try body(queries(Read(reads, isHere: true), for: asker)) }.mapError(refusal(for:))
     }
 
+    /// The same for a caller that must not wait for the disk; nil if it would have to, or if `body`
+    /// throws.
+    package func attemptInMemory<Value>(_ body: (Queries) throws -> Value) -> Value? {
+        MemoryOnly.attempt { try body(queries(Read(reads, isHere: true))) }
+    }
+
     /// What a client hears of an error in a query.
     func refusal(for error: any Error) -> ServiceError {
         switch error {

@@ -225,6 +225,7 @@ extension File {
     {
         let got: Int
         do {
+            try MemoryOnly.requireDisk(for: self)
             got = try readPatiently(into: target, at: offset)
         } catch {
             throw TableError(reading: error, at: offset)
