@@ -239,7 +239,8 @@ import Testing
     @Test("A brief item is drained by its sender, unless the lane or the mailbox has other work")
     func briefItems() {
         let lane = ThreadScheduler().hotLane("brief")
-        let (seen, gate, own) = (Mutex<[Int]>([]), Latch(), UInt(pthread_self()))
+        let seen = Mutex<[Int]>([])
+        let (gate, own) = (Latch(), UInt(pthread_self()))
         let mailbox = Mailbox<Int>(limit: 8, lane: lane) { items in
             seen.withLock { $0 += items.map { UInt(pthread_self()) == own ? -$0 : $0 } }
         }
@@ -248,7 +249,7 @@ import Testing
         #expect(mailbox.put(2, canWait: true) && mailbox.putBrief(3))
         lane.submit { _ = gate.wait(.seconds(60)) }
         #expect(mailbox.putBrief(4))
-        gate.open()
+        gate.countDown()
         lane.stop()
         #expect(!lane.runIfIdle {})
         #expect(seen.withLock { $0 } == [-1, 2, 3, 4])
@@ -257,9 +258,10 @@ import Testing
     @Test("Brief items keep their sender's order, and never overlap other jobs")
     func briefItemsOfMany() {
         let scheduler = ThreadScheduler()
-        let (lane, last) = (scheduler.hotLane("brief"), Mutex([0, 0, 0]))
+        let lane = scheduler.hotLane("brief")
+        let last = Mutex([0, 0, 0])
         let mailbox = Mailbox<(Int, Int)>(limit: 1 << 20, lane: lane) { items in
-            let wasFree = last.withLockIfAvailable { last in
+            let wasFree: Void? = last.withLockIfAvailable { last in
                 for (sender, number) in items where last[sender] == number { last[sender] += 1 }
             }
             #expect(wasFree != nil)

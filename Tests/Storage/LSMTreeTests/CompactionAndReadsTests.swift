@@ -1,3 +1,4 @@
+import Platform
 import SimulatedPlatform
 import SortedTable
 import Testing
@@ -31,6 +32,16 @@ import Testing
         let statistics = stage.tree.statistics
         #expect(statistics.counters.merges == 1 && statistics.cache.insertions < 10)
         #expect(try stage.difference() == nil)
+    }
+
+    @Test("a query that must not wait for the disk has an answer only from cached blocks")
+    func memoryOnly() throws {
+        let stage = try makeStage(cacheBytes: 8 << 20)
+        func read() throws -> Int? { try stage.tree.snapshot().get(Harness.heads, [7, 0])?.count }
+        #expect(MemoryOnly.attempt(read) == .none)
+        #expect(MemoryOnly.attempt { (try? read()) ?? 0 } == nil)
+        #expect(try read() == 500)
+        #expect(MemoryOnly.attempt(read) == 500)
     }
 
     private func mergesAfterEachScan(_ stage: TreeStage) throws -> [UInt64] {

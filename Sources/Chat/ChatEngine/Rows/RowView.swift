@@ -187,7 +187,7 @@ extension RowView {
             return Audience(ascending: [])
         }
         try scanMembers(conversation) { user, row in
-            guard rowsLeft > 0 else { throw ServiceError.overloaded }
+            guard rowsLeft > 0 else { throw ServiceError(.tooLarge, "too many members") }
             rowsLeft -= 1
             guard row.left == nil else { return true }
             members.append(user)
