@@ -37,7 +37,9 @@ import Testing
     @Test("a query that must not wait for the disk has an answer only from cached blocks")
     func memoryOnly() throws {
         let stage = try makeStage(cacheBytes: 8 << 20)
-        func read() throws -> Int? { try stage.tree.snapshot().get(Harness.heads, [7, 0])?.count }
+        func read() throws -> Int? {
+            try stage.tree.snapshot().get(Harness.heads, key: [7, 0])?.count
+        }
         #expect(MemoryOnly.attempt(read) == .none)
         #expect(MemoryOnly.attempt { (try? read()) ?? 0 } == nil)
         #expect(try read() == 500)
