@@ -32,10 +32,14 @@ extension StoredRow {
     static var startsWithVersion: Bool { true }
 
     init(decoding bytes: [UInt8]) throws {
-        self = try ByteReader.readAll(bytes) { reader in
-            if Self.startsWithVersion { try RowFormat.expectVersion(&reader) }
-            return try Self(from: &reader)
-        }
+        self = try bytes.withUnsafeBytes { try Self(decodingRaw: $0) }
+    }
+
+    init(decodingRaw bytes: UnsafeRawBufferPointer) throws {
+        var reader = ByteReader(bytes)
+        if Self.startsWithVersion { try RowFormat.expectVersion(&reader) }
+        try self.init(from: &reader)
+        try reader.expectEnd()
     }
 
     func encoded() -> [UInt8] {

@@ -74,17 +74,17 @@ extension RowView {
     func row<Row: StoredRow>(
         _ keyspace: Keyspace, _ key: some Sequence<UInt8>, value: UnsafeRawBufferPointer
     ) throws -> Row {
-        try decode(keyspace, [UInt8](key)) { try Row(decoding: [UInt8](value)) }
+        try decode(keyspace, [UInt8](key)) { try Row(decodingRaw: value) }
     }
 
     /// Runs `body`, and names the row when it finds it corrupt.
     func decode<Value>(
-        _ keyspace: Keyspace, _ key: [UInt8], _ body: () throws -> Value
+        _ keyspace: Keyspace, _ key: @autoclosure () -> [UInt8], _ body: () throws -> Value
     ) throws -> Value {
         do {
             return try body()
         } catch let error as DecodeError {
-            throw EngineError.corruptRow(keyspace: keyspace.rawValue, key: key, found: "\(error)")
+            throw EngineError.corruptRow(keyspace: keyspace.rawValue, key: key(), found: "\(error)")
         }
     }
 
@@ -163,17 +163,28 @@ extension RowView {
         _ conversation: ConversationID, from first: UserID? = nil,
         _ body: (UserID, MemberRow) throws -> Bool
     ) throws {
+        try scanMemberKeys(conversation, from: first) { user, key, value in
+            try body(user, try row(.conversations, key, value: value))
+        }
+    }
+
+    /// The same for a caller that decodes only some of the rows.
+    func scanMemberKeys(
+        _ conversation: ConversationID, from first: UserID? = nil,
+        _ body: (UserID, _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws ->
+            Bool
+    ) throws {
         let prefix = KeySchema.members(conversation)
         guard let upper = OrderedKey.successor(ofPrefix: prefix) else { return }
         let lower = first.map { KeySchema.member(conversation, $0) } ?? prefix
         try scan(.conversations, from: lower, to: upper, isReversed: false) { key, value in
-            let whole = [UInt8](key)
-            guard let user = UserID(bytes: whole.dropFirst(prefix.count)) else {
+            let rest = UnsafeRawBufferPointer(rebasing: key.dropFirst(prefix.count))
+            guard let user = UserID(bytes: rest) else {
                 throw EngineError.corruptRow(
-                    keyspace: Keyspace.conversations.rawValue, key: whole, found: "a key's length")
+                    keyspace: Keyspace.conversations.rawValue, key: [UInt8](key),
+                    found: "a key's length")
             }
-            let row: MemberRow = try self.row(.conversations, whole, value: value)
-            return try body(user, row)
+            return try body(user, key, value)
         }
     }
 
