@@ -10,6 +10,11 @@ extension ChatQueries {
     /// False for disabled and deleted accounts.
     package func isActive(_ user: UserID) throws -> Bool { try account(user).status == .active }
 
+    /// Whether a device is signed in. Each question of a socket asks this, so it decodes nothing.
+    package func isSignedIn(_ user: UserID, _ device: DeviceID) throws -> Bool {
+        try view.get(.accounts, KeySchema.device(user, device)) != nil
+    }
+
     /// Whether anybody has ever registered.
     package func hasAccounts() throws -> Bool {
         let all = KeySchema.bounds(slots: Slot(rawValue: 0)...Slot(rawValue: .max))

@@ -10,7 +10,7 @@ extension Shards {
     package func requireSignedIn(_ identity: Identity, _ queries: Queries) throws {
         guard identity.confirmed == nil, identity.device != Identity.noDevice else { return }
         guard identity.key == key.generation,
-            try queries.device(identity.user, identity.device) != nil
+            try queries.isSignedIn(identity.user, identity.device)
         else { throw ServiceError.signedOut }
     }
 
