@@ -148,6 +148,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
 
     private func askOwners(of users: [UserID], done: @escaping (RemotePresence.Views) -> Void) {
         let others = users.filter { !ring.isOwn($0) }
+        if others.isEmpty { return done([:]) }
         remote.ask(others, in: ring) { [unowned self] views in
             audience?.announce(remote.giveUp(others.filter { views[$0] == nil })) {}
             done(views)
