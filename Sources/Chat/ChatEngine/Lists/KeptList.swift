@@ -19,6 +19,8 @@ struct KeptList: Sendable {
         var standing = Standing.unknown
         /// Whether mentions or replies wait there for the user; nil until the inbox is asked for.
         var isInInbox: Bool?
+        /// Nil until a search for company has read the head. A kind never changes.
+        var isDirect: Bool?
         /// If above 0, the user reads all entries from this one on, and none is encrypted.
         private(set) var floor: UInt32 = 0
         var atMs: Milliseconds = 0
@@ -72,6 +74,7 @@ struct KeptList: Sendable {
                 guard let item = known.first, item.conversation == conversation else { continue }
                 (items[index].standing, items[index].atMs) = (item.standing, item.atMs)
                 items[index].isInInbox = item.isInInbox
+                items[index].isDirect = item.isDirect
             }
         }
     }

@@ -81,6 +81,10 @@ struct CompanyQuestion: RowQuestion, PortableRecord {
     var others: Set<UserID>
     var areContacts: Bool
     var unlisted: [ConversationID] = []
+    /// Where most of the others are expected. This and the next save reads, and are not sent.
+    var likely: ConversationID?
+    /// The asker has found none of the others in a direct conversation.
+    var maySkipDirects: Bool = false
 
     func answer(in queries: ChatQueries<some RowView>) throws -> [UserID] {
         try queries.relations.answer(self).sorted()

@@ -9,7 +9,7 @@ import Secrets
 /// stay good, and what exists under one is found first.
 package struct Names: Sendable {
     private let secret: [UInt8]
-    private let hasPlainOnes: Bool
+    let hasPlainOnes: Bool
 
     /// The names of a cluster.
     ///

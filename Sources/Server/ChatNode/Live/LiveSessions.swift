@@ -173,7 +173,9 @@ final class LiveSessions: Feature {
                     throw ServiceError.noConversation
                 }
             }
-            return try PresenceQueries(chat: queries, asker: user, names: names).rights(
+            return try PresenceQueries(
+                chat: queries, asker: user, names: names, likely: conversations.first
+            ).rights(
                 toWatch: users, [])
         } then: { [shards, switchboard] rights in
             let isQueued = shards.live.runBrief {

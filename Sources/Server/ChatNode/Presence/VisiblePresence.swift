@@ -25,6 +25,8 @@ struct PresenceQueries {
     let chat: Queries
     let asker: UserID
     let names: Names
+    /// The conversation that most of the users are expected to be members of.
+    var likely: ConversationID?
 
     func rights(toWatch users: [UserID], _ conversations: [ConversationID]) throws -> WatchRights {
         try chat.prefetch(conversations) { try chat.isMember(asker, of: $0) }
@@ -38,27 +40,10 @@ struct PresenceQueries {
 
     /// What the rows say about the presence of users, as far as the asker may see it.
     func visible(of users: [UserID]) throws -> [VisiblePresence] {
-        var peers: Set = [asker]
-        var others: Set<UserID> = []
-        let shown = try Set(users).sorted().filter { try $0 != asker && chat.showsPresence($0) }
-        try chat.prefetch(shown) { try chat.relations.standing(of: asker, with: $0, names) }
-        for user in shown {
-            guard
-                let (isFriend, isBlocked) = try chat.unlessSilent({
-                    try chat.relations.standing(of: asker, with: user, names)
-                }), !isBlocked
-            else { continue }
-            if try isFriend
-                || chat.relations.isContact(user, in: chat.relations.pair(asker, user, names))
-            {
-                peers.insert(user)
-            } else {
-                others.insert(user)
-            }
-        }
-        let known = try chat.relations.contacts(of: asker, among: others)
+        let shown = try chat.relations.showingPresence(
+            to: asker, among: users, likely: likely, names)
         return try users.map { user in
-            let isVisible = peers.contains(user) || known.contains(user)
+            let isVisible = shown.contains(user)
             return VisiblePresence(
                 user: user, isVisible: isVisible,
                 storedMs: isVisible ? try chat.lastSeen(user, asker: asker) : nil)
