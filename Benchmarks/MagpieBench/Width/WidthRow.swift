@@ -16,7 +16,7 @@ struct WidthRow {
         case marks(token: String, pauseMs: Int)
         /// With `awaited`, the program serves, and is ready when it has said these words.
         case command([String], awaited: String?)
-        case kill, stop
+        case kill, stop, pause
     }
 
     let role: Role
@@ -61,7 +61,7 @@ struct WidthRow {
         case .request(_, let method, _, _, _): method == "GET"
         case .frame(_, let kind, _): ["auth", "pull", "search"].contains(kind)
         case .command(let words, _): words[0] == "magpie-dump"
-        case .marks, .kill, .stop: false
+        case .marks, .kill, .stop, .pause: false
         }
     }
 
@@ -71,12 +71,14 @@ struct WidthRow {
         case .request(_, let method, let target, _, _):
             method == "PUT" && target.hasSuffix("/marks")
         case .frame(_, let kind, _): ["mark", "typing"].contains(kind)
-        case .marks, .command, .kill, .stop: false
+        case .marks, .command, .kill, .stop, .pause: false
         }
     }
 
     private static func action(_ text: String) -> Action? {
-        if let action = ["kill": Action.kill, "stop": .stop][text] { return action }
+        if let action = ["kill": Action.kill, "stop": .stop, "pause": .pause][text] {
+            return action
+        }
         guard text.hasPrefix("$") || text.hasPrefix("-") else {
             let (command, awaited) = cut(text, at: " & ")
             return .command(command.split(separator: " ").map(String.init), awaited: awaited)

@@ -16,6 +16,8 @@ final class WidthRun {
     private static let restingShare: Double = 0.03
     /// The protocol lets a mark wait for a second, in which the server seems to rest.
     private static let gatheringMs: Int = 1_100
+    /// A node flushes at most four seconds after a burst has ended.
+    private static let lullMs: Int = 4_500
 
     private(set) var costs: [String: Cost] = [:]
     /// The rows that have no figure although they were wanted, each with the reason.
@@ -143,6 +145,11 @@ final class WidthRun {
             return {
                 let line = try programs.run(words, awaited: awaited, traffic: client.traffic)
                 return [WidthClient.Answer(body: line)]
+            }
+        case .pause:
+            return {
+                Pause.milliseconds(Self.lullMs)
+                return []
             }
         case .kill, .stop:
             return {

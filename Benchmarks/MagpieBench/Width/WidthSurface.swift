@@ -24,7 +24,7 @@ struct WidthSurface {
         case .frame(_, let kind, _): return "frame \(kind)"
         case .command(let words, _):
             return commands.first { words.starts(with: $0.split(separator: " ").map(String.init)) }
-        case .marks, .kill, .stop: return nil
+        case .marks, .kill, .stop, .pause: return nil
         }
     }
 }
