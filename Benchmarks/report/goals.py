@@ -171,6 +171,7 @@ GOALS: dict[str, list[Goal]] = {
     ],
     "width": [
         Goal("message with marks *", "time at scale 10", over("message alone"), at_most=2),
+        Goal("message with marks *", "time at scale 10", over("message without marks"), at_most=2),
         Goal("history: *", "growth", own(), at_most=1.2, name="growth with one's history"),
         Goal(
             f"*|!{COMMANDS.replace('|', '|!')}",

@@ -12,8 +12,8 @@ struct WidthRow {
     enum Action: Equatable {
         case request(token: String, method: String, target: String, headers: [String], body: String)
         case frame(token: String, kind: String, body: String)
-        /// A message, which all other open sockets mark as read.
-        case marks(token: String, pauseMs: Int)
+        /// A message, which all other open sockets mark as read. Without a pause, nobody does.
+        case marks(token: String, pauseMs: Int?)
         /// With `awaited`, the program serves, and is ready when it has said these words.
         case command([String], awaited: String?)
         case kill, stop, pause
@@ -86,6 +86,7 @@ struct WidthRow {
         var words = text.split(separator: " ").map(String.init)[...]
         guard let token = words.popFirst(), let verb = words.popFirst(), let next = words.first
         else { return nil }
+        if verb == "marks", next == "none" { return .marks(token: token, pauseMs: nil) }
         if verb == "marks" { return Int(next).map { .marks(token: token, pauseMs: $0) } }
         guard verb == verb.uppercased() else {
             return .frame(token: token, kind: verb, body: words.joined(separator: " "))

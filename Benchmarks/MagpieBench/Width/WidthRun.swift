@@ -136,6 +136,10 @@ final class WidthRun {
             try client.connect(token)
             return {
                 let sent = try client.ask("send", [(token, message)])
+                guard let pauseMs else {
+                    Pause.milliseconds(Self.gatheringMs)
+                    return sent
+                }
                 let seq = try Self.values(at: "sent.seq", in: sent[0])[0]
                 try client.mark(seq, in: conversation, writer: token, pauseMs: pauseMs)
                 return sent
