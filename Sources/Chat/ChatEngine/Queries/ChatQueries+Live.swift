@@ -12,14 +12,13 @@ extension ChatQueries {
 
     /// The members of a small conversation that `asker` belongs to; nil for strangers and for
     /// conversations above ``Limits/smallGroupMembers``, where only watchers hear ephemeral events.
-    /// It throws if there are more than `rowsMax` members, the former ones included.
     package func smallAudience(
-        of conversation: ConversationID, asker: UserID, rowsMax: Int = .max
+        of conversation: ConversationID, asker: UserID
     ) throws -> Audience? {
         guard try isMember(asker, of: conversation), let head = try view.head(conversation),
             head.isSmall(limits)
         else { return nil }
-        return try view.audience(conversation, rowsMax: rowsMax)
+        return try view.audience(conversation)
     }
 
     /// Whether others may see that `user` is there, and when they were last.

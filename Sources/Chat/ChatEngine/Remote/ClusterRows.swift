@@ -14,15 +14,21 @@ package struct ClusterRows: RowView, Sendable {
     package let snapshot: Snapshot
     /// Nil if those are all.
     package let remote: RemoteRows?
+    /// Counts the reads of this node's rows.
+    private let budget: RowBudget?
 
-    package init(_ snapshot: Snapshot, remote shards: Set<UInt32> = [], in map: ShardMap) {
-        self.snapshot = snapshot
+    package init(
+        _ snapshot: Snapshot, remote shards: Set<UInt32> = [], in map: ShardMap,
+        budget: RowBudget? = nil
+    ) {
+        (self.snapshot, self.budget) = (snapshot, budget)
         remote = shards.isEmpty ? nil : RemoteRows(shards, in: map)
     }
 
     /// See ``RowView``. Also throws ``RemoteError``.
     package func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
         guard let remote, let shard = stretch(of: keyspace, at: key).remoteShard else {
+            try budget?.spend()
             return try snapshot.get(keyspace, key)
         }
         return try remote.get(keyspace, key, of: shard)
@@ -34,7 +40,7 @@ package struct ClusterRows: RowView, Sendable {
         _ body: RowVisitor
     ) throws {
         if remote == nil {
-            return try snapshot.scan(keyspace, from: lower, to: upper, isReversed: isReversed, body)
+            return try scanHere(keyspace, from: lower, to: upper, isReversed: isReversed, body)
         }
         let pieces = pieces(of: keyspace, from: lower, to: upper)
         try scan(keyspace, isReversed ? pieces.reversed() : pieces, isReversed: isReversed, body)
@@ -60,10 +66,21 @@ package struct ClusterRows: RowView, Sendable {
                 goesOn = try remote.scan(keyspace, keys, of: shard, isReversed: isReversed, body)
                 continue
             }
-            try snapshot.scan(keyspace, from: keys.lower, to: keys.upper, isReversed: isReversed) {
+            try scanHere(keyspace, from: keys.lower, to: keys.upper, isReversed: isReversed) {
                 goesOn = try body($0, $1)
                 return goesOn
             }
+        }
+    }
+
+    private func scanHere(
+        _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8], isReversed: Bool,
+        _ body: RowVisitor
+    ) throws {
+        try budget?.spend()
+        try snapshot.scan(keyspace, from: lower, to: upper, isReversed: isReversed) {
+            try budget?.spend()
+            return try body($0, $1)
         }
     }
 

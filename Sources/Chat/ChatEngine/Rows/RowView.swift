@@ -188,9 +188,8 @@ extension RowView {
         }
     }
 
-    /// The present members. It throws after `rowsMax` rows of present and former ones.
-    func audience(_ conversation: ConversationID, rowsMax: Int = .max) throws -> Audience {
-        var rowsLeft = rowsMax
+    /// The present members.
+    func audience(_ conversation: ConversationID) throws -> Audience {
         var members: [UserID] = []
         var reaches: [Audience.Reach] = []
         var bots: [UserID] = []
@@ -198,8 +197,6 @@ extension RowView {
             return Audience(ascending: [])
         }
         try scanMembers(conversation) { user, row in
-            guard rowsLeft > 0 else { throw ServiceError(.tooLarge, "too many members") }
-            rowsLeft -= 1
             guard row.left == nil else { return true }
             members.append(user)
             reaches.append(row.reach)

@@ -9,9 +9,6 @@ import Platform
 /// Each call leaves that lane, reads rows, and brings its result back to the
 /// live lane. A busy node may drop a call; each says what happens then.
 final class LiveLookUps: Sendable {
-    /// So many members are read sooner than a read lane is woken.
-    private static let briefRowsMax: Int = 64
-
     private let shards: Shards
     private let touches: SearchTouches
     private let names: Names
@@ -100,20 +97,16 @@ final class LiveLookUps: Sendable {
     func ifMayType(
         _ user: UserID, in id: ConversationID, then next: @escaping @Sendable (Audience?) -> Void
     ) {
-        @Sendable func audience(_ queries: Queries, rowsMax: Int) throws -> Audience?? {
+        @Sendable func audience(_ queries: Queries) throws -> Audience?? {
             guard try queries.mayType(user, in: id) else { return nil }
-            return .some(try queries.smallAudience(of: id, asker: user, rowsMax: rowsMax))
+            return .some(try queries.smallAudience(of: id, asker: user))
         }
         @Sendable func show(_ audience: Audience??) {
             if let audience { _ = shards.live.runBrief { next(audience) } }
         }
-        if let found = shards.attemptInMemory({ try audience($0, rowsMax: Self.briefRowsMax) }) {
-            return show(found)
-        }
+        if let found = shards.attemptBriefly(audience) { return show(found) }
         _ = shards.readLane(for: .user(user))({ [shards] in
-            if case .success(let found) = shards.attempt({ try audience($0, rowsMax: .max) }) {
-                show(found)
-            }
+            if case .success(let found) = shards.attempt(audience) { show(found) }
         })
     }
 }

@@ -166,7 +166,7 @@ final class LiveSessions: Feature {
         }
         let user = identity.user
         let changes = switchboard.relationChanges.load(ordering: .acquiring)
-        shards.read(.all, by: identity, orRefuse: answer) { [names] queries in
+        shards.readBriefly(.all, by: identity, orRefuse: answer) { [names] queries in
             try queries.prefetch(conversations) { try queries.isMember(user, of: $0) }
             for conversation in conversations {
                 guard try queries.isMember(user, of: conversation) else {

@@ -28,9 +28,9 @@ package final class Read: Sendable {
     private let number = Atomic<UInt64>(0)
 
     /// Takes a snapshot. With `isHere`, it has every replica of this node, even one that lags.
-    init(_ registry: Registry, isHere: Bool = false) throws {
+    init(_ registry: Registry, isHere: Bool = false, budget: RowBudget? = nil) throws {
         let now = try registry.store.owners.holdings()
-        rows = ClusterRows(now.rows, remote: isHere ? now.vacant : now.remote, in: now.map)
+        rows = ClusterRows(now.rows, remote: isHere ? now.vacant : now.remote, in: now.map, budget: budget)
         (self.registry, ownMap) = (registry, now.map)
     }
 
