@@ -28,7 +28,9 @@ extension SessionMachine {
         case .unwatch(let conversations, let users):
             guard fitsWatch(conversations, users, id: id) else { return }
             tell(.unwatch(conversations: conversations, users: users))
-            send(.done, id: id)
+            // Nobody waits for it without an id, and the answer to a watch usually follows.
+            if id != nil { return send(.done, id: id) }
+            sendLater(SharedEvent(.frame(.done)), within: bounds.deferredTypingMs)
         case .activity(let isActive):
             self.isActive = isActive
             presenceMs = moment.nowMs
