@@ -136,6 +136,16 @@ final class SessionMachineTests {
         #expect(socket.notices.contains(.refreshPresence(isActive: false)))
     }
 
+    @Test("The answer to an unwatch without an id leaves in front of the next frame")
+    func deferredUnwatch() {
+        socket.signIn()
+        socket.say(.unwatch(conversations: [one], users: []), id: nil)
+        #expect(socket.frames.isEmpty)
+        socket.say(.activity(isActive: false), id: "y")
+        #expect(socket.frames.map(\.id) == [nil, "y"])
+        #expect(socket.takeFrames() == [.done, .done])
+    }
+
     @Test("A page too long for a socket is cut at its far end and says more")
     func cutPage() {
         socket.signIn()

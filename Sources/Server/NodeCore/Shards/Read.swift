@@ -30,7 +30,8 @@ package final class Read: Sendable {
     /// Takes a snapshot. With `isHere`, it has every replica of this node, even one that lags.
     init(_ registry: Registry, isHere: Bool = false, budget: RowBudget? = nil) throws {
         let now = try registry.store.owners.holdings()
-        rows = ClusterRows(now.rows, remote: isHere ? now.vacant : now.remote, in: now.map, budget: budget)
+        rows = ClusterRows(
+            now.rows, remote: isHere ? now.vacant : now.remote, in: now.map, budget: budget)
         (self.registry, ownMap) = (registry, now.map)
     }
 

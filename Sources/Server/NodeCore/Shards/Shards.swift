@@ -35,7 +35,7 @@ package final class Shards: Sendable {
     private let store: ShardStore
     private let limits: Limits
     private let tails: TailCache
-    private let work: WorkShares
+    let work: WorkShares
     private let disk: DiskAdmission
     private let lanes: NodeLanes
     private let meters: NodeMeters
@@ -213,28 +213,6 @@ package final class Shards: Sendable {
         read(scope, by: identity, unlessRefused(answer, next), body)
     }
 
-    /// The same for a read that usually needs few rows. A single node, which needs no barrier, tries
-    /// it on the calling thread, and then `next` is called inline.
-    package func readBriefly<Found, Value>(
-        _ scope: ReadScope, by identity: Identity, orRefuse answer: @escaping Answer<Value>,
-        _ body: @escaping @Sendable (Queries) throws -> Found,
-        then next: @escaping @Sendable (Found) -> Void
-    ) {
-        let asker = Asker.user(identity.user)
-        func attempt() -> Found? {
-            attemptBriefly(for: asker) { queries in
-                try requireSignedIn(identity, queries)
-                return try body(queries)
-            }
-        }
-        if isAlone, !isStopping, work.refusal(of: asker) == nil,
-            let found = work.measure(asker, attempt)
-        {
-            return next(found)
-        }
-        read(scope, by: identity, orRefuse: answer, body, then: next)
-    }
-
     /// Reads for a request that has passed its limits already. The asker pays for the work, but is
     /// refused neither for it nor for a closed account.
     ///
@@ -295,18 +273,6 @@ package final class Shards: Sendable {
         >
     {
         Result { try body(queries(Read(reads, isHere: true), for: asker)) }.mapError(refusal(for:))
-    }
-
-    /// The same for a caller that must not wait, such as an event loop. Nil if `body` throws, or
-    /// needs the disk or many rows: then a read lane has to run it.
-    package func attemptBriefly<Value>(for asker: Asker = .node, _ body: (Queries) throws -> Value)
-        -> Value?
-    {
-        let budget = RowBudget(rows: NodeLimits.briefRowsMax)
-        let value = MemoryOnly.attempt {
-            try body(queries(Read(reads, isHere: true, budget: budget), for: asker))
-        }
-        return budget.isExceeded ? nil : value
     }
 
     /// What a client hears of an error in a query.
