@@ -101,7 +101,7 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
         // In small steps, so that a client on a slow line is seen to take something in time.
         try channel.syncOptions?.setOption(.tcpOption(Self.unsentMark), value: 64 << 10)
         guard let backlogs = reception.house?.loops.backlogs else { throw reception.notOpen }
-        let stall = StallHandler(interval: configuration.stallTimeout, backlogs: backlogs)
+        let stall = StallHandler(configuration, backlogs: backlogs)
         try channel.pipeline.syncOperations.addHandler(stall, position: .first)
         let files = FileHandler(reception: reception, peer: channel.peer, outlet: outlet)
         try channel.pipeline.syncOperations.addHandlers([files, codec, connection])

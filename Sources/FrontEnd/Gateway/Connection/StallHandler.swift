@@ -1,4 +1,5 @@
 import NIOCore
+import Session
 
 /// Counts what waits in an HTTP connection, and closes it if its client takes nothing of its
 /// answers for a whole interval. Its place is next to the channel, where what was written less what
@@ -10,6 +11,7 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
     typealias OutboundOut = IOData
 
     private let interval: TimeAmount
+    private let headBytesMax: Int
     private let backlogs: ConnectionBacklogs
     var entry: ConnectionBacklogs.Entry?
     private var context: ChannelHandlerContext?
@@ -27,8 +29,8 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
     private var stalls = 0
     private static let looksPerInterval = 3
 
-    init(interval: TimeAmount, backlogs: ConnectionBacklogs) {
-        self.interval = interval
+    init(_ configuration: GatewayConfiguration, backlogs: ConnectionBacklogs) {
+        (interval, headBytesMax) = (configuration.stallTimeout, configuration.headerBytesMax)
         self.backlogs = backlogs
     }
 
@@ -54,7 +56,7 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         requestBytes &+= unwrapInboundIn(data).readableBytes
         context.fireChannelRead(data)
-        if isRequestHeld { noteBacklog(context) }
+        if heldBytes > 0 || entry != nil { noteBacklog(context) }
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
@@ -74,8 +76,13 @@ final class StallHandler: ChannelDuplexHandler, RemovableChannelHandler, Connect
         guard let context, context.channel.isActive else { return (0, 0) }
         let unsent = unsent(context)
         if unsent == 0 { bufferBytes = 0 }
-        let held = isRequestHeld ? requestBytes : 0
-        return (max(unsent, bufferBytes) + held, writtenBytes &- unsent &+ held)
+        return (max(unsent, bufferBytes) + heldBytes, writtenBytes &- unsent &+ heldBytes)
+    }
+
+    /// What the request keeps in memory. Its first bytes may be a long head that has not ended.
+    private var heldBytes: Int {
+        let mayBeHead = requestBytes > BacklogBudget.shortBytesMax && requestBytes <= headBytesMax
+        return isRequestHeld || mayBeHead ? requestBytes : 0
     }
 
     func abort() { context?.channel.abort() }
