@@ -92,10 +92,11 @@ final class LiveLookUps: Sendable {
     }
 
     /// Finds whether a user may be shown typing in a conversation, and passes on its members if it
-    /// is small. A busy node drops the notice. The caller looks by itself if the rows are few and
-    /// in memory.
+    /// is small. A busy node drops the notice. With `mayLookHere`, the caller looks by itself if the
+    /// rows are few and in memory.
     func ifMayType(
-        _ user: UserID, in id: ConversationID, then next: @escaping @Sendable (Audience?) -> Void
+        _ user: UserID, in id: ConversationID, mayLookHere: Bool,
+        then next: @escaping @Sendable (Audience?) -> Void
     ) {
         @Sendable func audience(_ queries: Queries) throws -> Audience?? {
             guard try queries.mayType(user, in: id) else { return nil }
@@ -104,7 +105,7 @@ final class LiveLookUps: Sendable {
         @Sendable func show(_ audience: Audience??) {
             if let audience { _ = shards.live.runBrief { next(audience) } }
         }
-        if let found = shards.attemptBriefly(audience) { return show(found) }
+        if mayLookHere, let found = shards.attemptBriefly(audience) { return show(found) }
         _ = shards.readLane(for: .user(user))({ [shards] in
             if case .success(let found) = shards.attempt(audience) { show(found) }
         })

@@ -67,20 +67,23 @@ final class LiveSessions: Feature {
     /// often.
     func typing(_ id: ConversationID, by identity: Identity) {
         guard quotas.admitsTyping(identity.user) else { return }
+        let isKnown = shards.isKnownSignedIn(identity)
         let show: Answer<Void> = { [self] result in
             guard case .success = result else { return }
-            showTyping(id, identity.user)
+            showTyping(id, identity.user, mayLookHere: isKnown)
             store.cluster.tellAll(NodeFrame.typing(id, identity.user).encoded)
         }
-        if shards.isKnownSignedIn(identity) { return show(.success(())) }
+        if isKnown { return show(.success(())) }
         shards.read(.slots([]), by: identity, show) { _ in }
     }
 
     /// Tells sockets of this node that a user types, here or on another node. For a remote shard,
     /// its source does that.
-    func showTyping(_ id: ConversationID, _ user: UserID) {
+    ///
+    /// - Parameter mayLookHere: the calling thread has time for a brief query. Consensus has none.
+    func showTyping(_ id: ConversationID, _ user: UserID, mayLookHere: Bool = false) {
         guard shards.isLocal(shards.shard(of: id.slot)) else { return }
-        lookUps.ifMayType(user, in: id) { [switchboard] audience in
+        lookUps.ifMayType(user, in: id, mayLookHere: mayLookHere) { [switchboard] audience in
             switchboard.type(id, user, audience)
             switchboard.flow.subscribers.type(id, user, audience)
         }
