@@ -92,8 +92,8 @@ final class LiveLookUps: Sendable {
     }
 
     /// Finds whether a user may be shown typing in a conversation, and passes on its members if it
-    /// is small. A busy node drops the notice. With `mayLookHere`, the caller looks by itself if the
-    /// rows are few and in memory.
+    /// is small. A busy node drops the notice. With `mayLookHere`, the caller looks by itself if
+    /// the rows are few and in memory.
     func ifMayType(
         _ user: UserID, in id: ConversationID, mayLookHere: Bool,
         then next: @escaping @Sendable (Audience?) -> Void
