@@ -1,5 +1,6 @@
 import Bytes
 import Foundation
+import Platform
 import Synchronization
 import Testing
 
@@ -10,7 +11,12 @@ import Testing
     static let engines = EngineKind.allCases.filter { $0.missingAdvice == nil }
 
     @Test("Every workload of an engine is measured, and its reads are right", arguments: engines)
-    func everyWorkload(of engine: EngineKind) throws {
+    func everyWorkload(of engine: EngineKind) async throws {
+        // One workload waits for tasks, which need the thread that this test would hold.
+        try await Blocking.run { try Self.measure(engine) }
+    }
+
+    private static func measure(_ engine: EngineKind) throws {
         let directory = FileManager.default.temporaryDirectory.path + "/bench-\(UUID().uuidString)"
         let run = StorageRun(
             workloads: Workload.allCases, engines: [engine], scale: .smoke, directory: directory,
