@@ -1,4 +1,5 @@
 import Bytes
+import Glibc
 import Platform
 import SimulatedPlatform
 import Testing
@@ -256,6 +257,23 @@ import Testing
             }
             #expect(holder.hasPrefix("magpie test"))
         }
+        lock.release()
+        try place.files.lock(path, note: "second").release()
+    }
+
+    @Test("A released lock is free although a starting child still has its descriptor")
+    func lockBesideChild() throws {
+        let place = try Place(.linux)
+        let path = "\(place.root)/LOCK"
+        let lock = try place.files.lock(path, note: "first")
+        let descriptor = try place.files.list("/proc/self/fd").first { name in
+            var target = [UInt8](repeating: 0, count: 4096)
+            let count = readlink("/proc/self/fd/\(name)", &target, target.count)
+            return target.prefix(max(0, count)).reversed().starts(with: path.utf8.reversed())
+        }
+        // A copy shares the lock, as that of a child does between its fork and its exec.
+        let copy = dup(try #require(descriptor.flatMap { Int32($0) }))
+        defer { close(copy) }
         lock.release()
         try place.files.lock(path, note: "second").release()
     }

@@ -65,6 +65,8 @@ final class LinuxLock: DirectoryLock {
         guard let held = descriptor.withLock({ $0.take() }) else { return }
         // A reader's descriptor cannot write, so the file stays as it is.
         _ = ftruncate(held, 0)
+        // A child that is being started shares the descriptor, so closing alone may keep the lock.
+        flock(held, LOCK_UN)
         Glibc.close(held)
     }
 }

@@ -41,7 +41,11 @@ struct PlaceFiles: FileSystem {
             return nil
         }
 
-        func release() { if let held = descriptor.withLock({ $0.take() }) { close(held) } }
+        func release() {
+            guard let held = descriptor.withLock({ $0.take() }) else { return }
+            flock(held, LOCK_UN)
+            close(held)
+        }
     }
 
     private let files = LinuxFileSystem()
