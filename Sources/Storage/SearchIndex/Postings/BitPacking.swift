@@ -81,19 +81,20 @@ enum BitPacking {
         _ numbers: UnsafePointer<UInt32>, width: Int, to bytes: inout [UInt8]
     ) {
         if width == 0 { return }
-        withUnsafeTemporaryAllocation(of: UInt32.self, capacity: 4 * width) { words in
-            words.initialize(repeating: 0)
-            for index in 0..<laneNumbers {
-                let bit = (index >> 2) * width
-                let place = (bit >> 5) * 4 + (index & 3)
-                let shift = UInt32(bit & 31)
-                words[place] |= numbers[index] &<< shift
-                if Int(shift) + width > 32 {
-                    words[place + 4] |= numbers[index] &>> (32 &- shift)
-                }
+        bytes.append(atMost: 16 * width) { rows in
+            var (held, bits) = (SIMD4<UInt32>.zero, 0)
+            for row in 0..<32 {
+                let four = UnsafeRawPointer(numbers + row &* 4).loadUnaligned(
+                    as: SIMD4<UInt32>.self)
+                held |= four &<< SIMD4(repeating: UInt32(truncatingIfNeeded: bits))
+                bits &+= width
+                if bits < 32 { continue }
+                rows.write(held)
+                bits &-= 32
+                // Two shifts, because one by 32 bits would be one by none.
+                let rest = UInt32(truncatingIfNeeded: width &- bits &- 1)
+                held = (four &>> SIMD4(repeating: 1)) &>> SIMD4(repeating: rest)
             }
-            for place in words.indices { words[place] = words[place].littleEndian }
-            bytes.append(contentsOf: UnsafeRawBufferPointer(words))
         }
     }
 

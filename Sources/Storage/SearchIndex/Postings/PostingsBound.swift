@@ -40,7 +40,11 @@ struct PostingsBound {
     /// Lowest LengthCode of documents that have the term once, twice, more often.
     private var lengths = (once: UInt8.max, twice: UInt8.max, more: UInt8.max)
 
-    var bytes: [UInt8] { [frequency, lengths.once, lengths.twice, lengths.more] }
+    /// Its four bytes, the first lowest.
+    var stored: UInt32 {
+        let low = UInt32(frequency) | UInt32(lengths.once) << 8
+        return low | UInt32(lengths.twice) << 16 | UInt32(lengths.more) << 24
+    }
 
     /// Of a list without positions the frequency is 0, and lengths are as if it were 1.
     @inline(__always)

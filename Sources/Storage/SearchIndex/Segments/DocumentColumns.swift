@@ -2,11 +2,16 @@ internal import Bytes
 
 /// Builds the columns of documents, block by block.
 struct DocumentColumnBuilder {
+    private struct Row {
+        let time: UInt64
+        let gap: UInt64
+        let sender: UInt64
+        let flags: UInt64
+    }
+
     private let timeUnit: UInt64
-    private var times: [UInt64] = []
-    private var gaps: [UInt64] = []
-    private var senders: [UInt64] = []
-    private var flags: [UInt64] = []
+    /// The documents of the open block.
+    private var rows: [Row] = []
     private var last: DocumentKey?
     private var firstSeq: UInt64 = 0
     private var firstDocument = 0
@@ -42,40 +47,46 @@ struct DocumentColumnBuilder {
             conversations.write(fixed: key.seq)
             conversations.write(fixed: UInt32(documents))
         }
-        times.append(time)
-        gaps.append(key.seq - firstSeq - UInt64(documents - firstDocument))
-        senders.append(UInt64(senderIndex))
-        flags.append(UInt64(documentFlags & DocumentFlags.bits))
+        rows.append(
+            Row(
+                time: time, gap: key.seq - firstSeq - UInt64(documents - firstDocument),
+                sender: UInt64(senderIndex), flags: UInt64(documentFlags & DocumentFlags.bits)))
         lengths.append(lengthCode)
         words += UInt64(LengthCode.lengths[Int(lengthCode)])
-        minTime = min(minTime, time)
-        maxTime = max(maxTime, time)
         last = key
-        if times.count == SegmentFormat.blockDocuments { closeBlock() }
+        if rows.count == SegmentFormat.blockDocuments { closeBlock() }
     }
 
     private mutating func closeBlock() {
-        guard let low = times.min(), let high = times.max(), let lowGap = gaps.min() else { return }
-        let start = runsTaken + runs.count
-        for index in times.indices {
-            times[index] = (times[index] - low) / timeUnit
-            gaps[index] -= lowGap
+        if rows.isEmpty { return }
+        var (low, high, lowGap) = (UInt64.max, UInt64.min, UInt64.max)
+        for row in rows {
+            (low, high, lowGap) = (min(low, row.time), max(high, row.time), min(lowGap, row.gap))
         }
-        blocks.write(fixed: UInt32(start))
-        for column in [times, gaps, senders, flags] {
-            let width = BitPacking.runWidth(of: column.max() ?? 0)
-            column.withUnsafeBufferPointer {
-                BitPacking.appendRun($0, width: width, to: &runs)
-            }
-            blocks.write(UInt8(width))
-        }
+        (minTime, maxTime) = (min(minTime, low), max(maxTime, high))
+        blocks.write(fixed: UInt32(runsTaken + runs.count))
+        appendRun { [timeUnit] in ($0.time - low) / timeUnit }
+        appendRun { $0.gap - lowGap }
+        appendRun { $0.sender }
+        appendRun { $0.flags }
         blocks.write(fixed: low)
         blocks.write(fixed: high)
         blocks.write(fixed: lowGap)
-        times.removeAll(keepingCapacity: true)
-        gaps.removeAll(keepingCapacity: true)
-        senders.removeAll(keepingCapacity: true)
-        flags.removeAll(keepingCapacity: true)
+        rows.removeAll(keepingCapacity: true)
+    }
+
+    /// Packs one column of the open block, and notes its width.
+    @inline(__always)
+    private mutating func appendRun(_ number: (Row) -> UInt64) {
+        withUnsafeTemporaryAllocation(of: UInt64.self, capacity: rows.count) { room in
+            let column = UnsafeMutableBufferPointer(rebasing: room[..<rows.count])
+            for index in rows.indices {
+                column.initializeElement(at: index, to: number(rows[index]))
+            }
+            let width = BitPacking.runWidth(of: column.reduce(0, |))
+            BitPacking.appendRun(UnsafeBufferPointer(column), width: width, to: &runs)
+            blocks.write(UInt8(width))
+        }
     }
 
     /// The runs of blocks that were closed since the last call.

@@ -24,7 +24,9 @@ struct SegmentOutput {
         while start < bytes.count {
             let room = SegmentFormat.pieceBytes - piece.count
             let end = min(bytes.count, start + room)
-            piece.append(contentsOf: bytes[start..<end])
+            piece.append(atMost: end - start) { room in
+                bytes.withUnsafeBytes { room.write(raw: .init(rebasing: $0[start..<end])) }
+            }
             count += UInt64(end - start)
             start = end
             if piece.count == SegmentFormat.pieceBytes { try emit() }

@@ -5,7 +5,7 @@ internal import Platform
 ///
 /// Holds the lengths of the documents, the dictionary or its end (``DictionarySpill``), one list
 /// and one piece; everything else goes to the file as it comes.
-struct SegmentWriter {
+struct SegmentWriter: ~Copyable {
     /// Documents and postings between two pauses.
     private static let stepItems: Int = 256
 
@@ -18,6 +18,7 @@ struct SegmentWriter {
     private var output: SegmentOutput
     private var columns: DocumentColumnBuilder
     private var postings = PostingsWriter()
+    private var list: [UInt8] = []
     private var ends: [UInt64] = []
     private var lengths: [UInt8] = []
     private var terms: UInt32 = 0
@@ -58,12 +59,12 @@ struct SegmentWriter {
         if columns.waitingBytes >= SegmentFormat.pieceBytes {
             try output.append(columns.takeRuns())
         }
-        countItem()
+        count(items: 1)
     }
 
     @inline(__always)
-    private mutating func countItem() {
-        itemsSincePause &+= 1
+    private mutating func count(items: Int) {
+        itemsSincePause &+= items
         if itemsSincePause < Self.stepItems { return }
         itemsSincePause = 0
         pause()
@@ -94,9 +95,14 @@ struct SegmentWriter {
     /// Adds a posting to the term that ``endTerm(_:)`` will name.
     @inline(__always)
     mutating func append(document: UInt32, positions: UnsafeBufferPointer<UInt32>) {
-        postings.append(
-            document: document, lengthCode: lengths[Int(document)], positions: positions)
-        countItem()
+        postings.append(document: document, positions: positions)
+        if postings.isBlockFull { closeBlock() }
+    }
+
+    @inline(never)
+    private mutating func closeBlock() {
+        postings.closeBlock(lengths: lengths)
+        count(items: BitPacking.laneNumbers)
     }
 
     /// Adds a document to the list of the ``FilterTerm`` that ``endTerm(_:)-(FilterTerm)`` will
@@ -116,9 +122,10 @@ struct SegmentWriter {
     /// Ends the postings of `term`, which is above every term before it.
     mutating func endTerm(_ term: UnsafeRawBufferPointer) throws(SearchError) {
         precondition(term.count <= SegmentFormat.termBytesMax, "a term of bounded length")
-        let count = postings.documentCount
-        if count == 0 { return }
-        let list = postings.finish()
+        let documents = postings.documentCount
+        if documents == 0 { return }
+        list.removeAll(keepingCapacity: true)
+        postings.finish(lengths: lengths, into: &list)
         var shared = 0
         if Int(terms) % SegmentFormat.dictionaryTerms == 0 {
             if dictionary.count >= DictionarySpill.pieceBytes, let spill {
@@ -135,19 +142,21 @@ struct SegmentWriter {
             let most = min(term.count, lastTerm.count)
             while shared < most, term[shared] == lastTerm[shared] { shared += 1 }
         }
-        PostingsWriter.append(varint: UInt64(shared), to: &dictionary)
-        PostingsWriter.append(varint: UInt64(term.count - shared), to: &dictionary)
-        dictionary.append(contentsOf: term[shared...])
-        PostingsWriter.append(varint: UInt64(count), to: &dictionary)
-        PostingsWriter.append(varint: UInt64(list.count), to: &dictionary)
-        if count <= SegmentFormat.inlineDocumentsMax {
-            dictionary.append(contentsOf: list)
-        } else {
-            try output.append(list)
+        let isInline = documents <= SegmentFormat.inlineDocumentsMax
+        let rest = UnsafeRawBufferPointer(rebasing: term[shared...])
+        let listBytes = list.count
+        dictionary.append(atMost: rest.count + 4 * ReservedBytes.varintBytesMax) { entry in
+            entry.write(varint: UInt64(shared))
+            entry.write(varint: UInt64(rest.count))
+            entry.write(raw: rest)
+            entry.write(varint: UInt64(documents))
+            entry.write(varint: UInt64(listBytes))
         }
+        if isInline { dictionary += list } else { try output.append(list) }
         lastTerm.removeAll(keepingCapacity: true)
-        lastTerm.append(contentsOf: term)
+        lastTerm.append(atMost: term.count) { $0.write(raw: term) }
         terms += 1
+        count(items: documents % BitPacking.laneNumbers)
     }
 
     /// Makes the segment durable; its name in the directory is the caller's to make durable.
