@@ -7,35 +7,52 @@ struct PostingsMerger {
         let input: Int
         let numbers: [UInt32]
         var cursor: PostingsCursor
+        /// The new numbers of the documents in one block of the list.
+        let renumbered: UnsafeMutablePointer<UInt32>
+        var renumberedBlock: Int = -1
 
         /// Moves to a document that lives on, and returns its new number.
         @inline(__always)
         mutating func settle() -> UInt32 {
             while cursor.document != PostingsCursor.end {
-                let number = numbers[Int(cursor.document)]
+                if cursor.block != renumberedBlock { renumber() }
+                let number = renumbered[cursor.index]
                 if number != SegmentMerger.gone { return number }
                 cursor.next()
             }
             return SegmentMerger.gone
         }
+
+        /// The look-ups of a block overlap. One by one, each would miss the cache while the choice
+        /// of the next list waits for it.
+        @inline(never)
+        private mutating func renumber() {
+            renumberedBlock = cursor.block
+            for index in 0..<cursor.filled {
+                renumbered[index] = numbers[Int(cursor.numbers[index])]
+            }
+        }
     }
 
     private let readers: [SegmentReader]
     private let numbers: [[UInt32]]
-    private let memories: [PostingsMemory]
+    private let memories: [(cursor: PostingsMemory, renumbered: PostingsMemory)]
     private var lists: [List] = []
 
     /// - Parameter numbers: the new number of each document of each reader.
     init(_ readers: [SegmentReader], numbers: [[UInt32]]) {
         self.readers = readers
-        memories = readers.map { _ in PostingsMemory() }
+        memories = readers.map { _ in (PostingsMemory(), PostingsMemory()) }
         self.numbers = numbers
     }
 
     /// Takes an input's list of the present term.
     mutating func add(_ postings: TermPostings, of input: Int) {
-        let cursor = PostingsCursor(postings, in: readers[input], memory: memories[input])
-        lists.append(List(input: input, numbers: numbers[input], cursor: cursor))
+        let cursor = PostingsCursor(postings, in: readers[input], memory: memories[input].cursor)
+        lists.append(
+            List(
+                input: input, numbers: numbers[input], cursor: cursor,
+                renumbered: memories[input].renumbered.numbers))
     }
 
     /// Writes the postings of the lists that were added, and forgets those.
