@@ -5,13 +5,32 @@
 /// secrets come from Swift's own `Hasher`, and must never show in stored bytes or in answers.
 @usableFromInline
 package enum KeyedHash {
-    private static let secrets: (UInt64, UInt64, UInt64) = (secret(1), secret(2), secret(3))
+    /// The secrets. A table in a hot loop keeps a copy, and then hashes without a call.
+    @usableFromInline
+    package struct Key: Sendable {
+        @usableFromInline let secrets: (UInt64, UInt64, UInt64)
+
+        /// The same as ``KeyedHash/of(_:_:seed:)``.
+        @inlinable @inline(__always)
+        package func hash(_ first: UInt64, _ second: UInt64, seed: Int) -> Int {
+            let mixed = fold(first ^ secrets.0, second ^ secrets.1)
+            return Int(
+                truncatingIfNeeded: fold(mixed ^ UInt64(truncatingIfNeeded: seed), secrets.2))
+        }
+
+        @inlinable @inline(__always)
+        func fold(_ first: UInt64, _ second: UInt64) -> UInt64 {
+            let (high, low) = first.multipliedFullWidth(by: second)
+            return high ^ low
+        }
+    }
+
+    /// The secrets of this process.
+    package static let key: Key = Key(secrets: (secret(1), secret(2), secret(3)))
 
     /// The hash of two words. Tables that are copied into each other need different seeds.
     package static func of(_ first: UInt64, _ second: UInt64, seed: Int = 0) -> Int {
-        let secrets = secrets
-        let mixed = fold(first ^ secrets.0, second ^ secrets.1)
-        return Int(truncatingIfNeeded: fold(mixed ^ UInt64(truncatingIfNeeded: seed), secrets.2))
+        key.hash(first, second, seed: seed)
     }
 
     /// The hash of bytes.
@@ -44,11 +63,6 @@ package enum KeyedHash {
         }
         if count == 0 { return (0, 0) }
         return (UInt64(bytes[0]) << 8 | UInt64(bytes[count >> 1]), UInt64(bytes[count &- 1]))
-    }
-
-    private static func fold(_ first: UInt64, _ second: UInt64) -> UInt64 {
-        let (high, low) = first.multipliedFullWidth(by: second)
-        return high ^ low
     }
 
     private static func secret(_ number: Int) -> UInt64 {

@@ -37,6 +37,8 @@ enum SearchDocuments {
     private static func flags(_ content: MessageContent) -> DocumentFlags {
         // An empty literal would go through generic code of the standard library.
         var flags = DocumentFlags(rawValue: 0)
+        if content.withText(hasLink) { flags.insert(.link) }
+        if content.isOnlyText { return flags }
         for item in content.media {
             switch item.type.prefix(while: { $0 != "/" }) {
             case "image": flags.insert(.image)
@@ -46,7 +48,6 @@ enum SearchDocuments {
             }
         }
         if !content.mentions.isEmpty { flags.insert(.mention) }
-        if content.withText(hasLink) { flags.insert(.link) }
         return flags
     }
 
@@ -88,29 +89,17 @@ extension SearchHas {
 }
 
 extension SegmentBuilder {
-    /// Adds the words of some texts. A position between two texts stays free: a phrase asks at most
-    /// for the next but one, so none begins in one text and ends in another.
+    /// Adds a message with the words of its text and of its files' names.
     mutating func put(
         _ document: SearchDocument, _ content: SearchDocuments.Content, _ tokenizer: inout Tokenizer
     ) {
-        put(document) { give in
-            content.reply?.withUnsafeBytes { give($0, 0) }
-            var (first, variants): (UInt32, UInt32) = (0, 0)
-            func add(_ text: Span<UInt8>) {
-                let start = first
-                var last = start
-                tokenizer.tokenize(text) { word, position, _ in
-                    last = start &+ position
-                    give(word, last)
-                } variants: { term, _ in
-                    // No phrase asks for a variant term, so its position only has to be new.
-                    term.withUnsafeBytes { give($0, variants) }
-                    variants &+= 1
-                }
-                first = last &+ 2
+        putWords(of: document) { words in
+            content.reply?.withUnsafeBytes { words.add(word: $0, at: 0) }
+            content.written.withText { words.add(text: $0, &tokenizer) }
+            guard content.written.hasMedia else { return }
+            for item in content.written.media {
+                words.add(text: item.name.utf8Span.span, &tokenizer)
             }
-            content.written.withText(add)
-            for item in content.written.media { add(item.name.utf8Span.span) }
         }
     }
 }

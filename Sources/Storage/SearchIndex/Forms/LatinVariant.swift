@@ -1,8 +1,8 @@
 internal import Bytes
 
-/// Makes the same variant terms as ``Spelling`` for digits and composed Latin letters, in memory
-/// that it uses again. In French or German, every fifth word needs one.
-struct LatinVariant {
+/// Makes the same variant terms as ``Spelling`` for digits and composed Latin letters, on the
+/// stack. In French or German, every fifth word needs one.
+enum LatinVariant {
     /// A letter of two bytes in lower case, and the one or two ASCII letters that it folds to.
     private struct Letter {
         let written: (UInt8, UInt8)
@@ -26,36 +26,45 @@ struct LatinVariant {
         }
     }()
 
-    /// The last term that was made.
-    private(set) var term: [UInt8] = []
-
-    /// Makes the term of a stretch; false if it is long or has other scalars.
-    mutating func make(of text: Span<UInt8>) -> Bool {
+    /// Gives the term of a stretch to `body`; false if it is long or has other scalars.
+    static func make(of text: Span<UInt8>, _ body: (UnsafeRawBufferPointer) -> Void) -> Bool {
         guard text.count <= Tokenizer.tokenBytesMax else { return false }
-        term.removeAll(keepingCapacity: true)
-        term.append(Spelling.mark)
+        // Neither the skeleton nor the spelling is longer than the text.
+        let bytesMax = 2 * Tokenizer.tokenBytesMax + 2
+        return withUnsafeTemporaryAllocation(byteCount: bytesMax, alignment: 8) { room in
+            var term = ReservedBytes(room: room)
+            guard write(text, to: &term) else { return false }
+            body(UnsafeRawBufferPointer(start: room.baseAddress, count: term.count))
+            return true
+        }
+    }
+
+    @inline(__always)
+    private static func write(_ text: Span<UInt8>, to term: inout ReservedBytes) -> Bool {
+        term.write(Spelling.mark)
         var (last, isAsWritten): (UInt8, Bool) = (Spelling.mark, true)
+        @inline(__always)
         func add(_ folded: UInt8) {
             if Spelling.isLeftOut(folded, behind: last) {
                 isAsWritten = false
             } else {
-                term.append(folded)
+                term.write(folded)
                 last = folded
             }
         }
-        let isLatin = Self.read(text, ascii: add) { letter in
+        let isLatin = read(text, ascii: add) { letter in
             isAsWritten = false
             add(letter.folded.0)
             if let second = letter.folded.1 { add(second) }
         }
-        guard isLatin, term.count > 1 else { return false }
+        guard isLatin, last != Spelling.mark else { return false }
         if isAsWritten { return true }
-        term.append(Spelling.space)
-        return Self.read(text) {
-            term.append($0)
+        term.write(Spelling.space)
+        return read(text) {
+            term.write($0)
         } other: { letter in
-            term.append(letter.written.0)
-            term.append(letter.written.1)
+            term.write(letter.written.0)
+            term.write(letter.written.1)
         }
     }
 

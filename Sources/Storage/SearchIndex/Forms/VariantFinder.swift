@@ -23,7 +23,8 @@ struct VariantFinder {
         isASCII = union < 0x80
     }
 
-    /// Takes the next token of the text.
+    /// Takes the next token of the text. Only the tests that a plain word passes are inlined: the
+    /// compiler inlines nothing more into a function that has grown large, not even subscripts.
     @inline(__always)
     mutating func note(_ kind: TokenKind, _ token: Range<Int>, in text: Span<UInt8>) {
         guard kind == .word || kind == .part else { return }
@@ -31,12 +32,15 @@ struct VariantFinder {
         if kind == .part { return }
         if Self.isCamelCase(text.extracting(token)) { addParts(of: token, in: text) }
         if isJoined(token, in: text) {
-            chain += chain.isEmpty ? [previous, token] : [token]
+            join(token)
         } else if !chain.isEmpty {
             endChain()
         }
         previous = token
     }
+
+    /// False if the text has no stretch.
+    var hasStretches: Bool { !stretches.isEmpty || !chain.isEmpty }
 
     /// The stretches, after the last token.
     mutating func finish() -> ArraySlice<Range<Int>> {
@@ -44,6 +48,7 @@ struct VariantFinder {
         return stretches.prefix(Self.stretchesMax)
     }
 
+    @inline(never)
     private mutating func addParts(of word: Range<Int>, in text: Span<UInt8>) {
         if stretches.isEmpty { stretches.reserveCapacity(16) }
         let first = stretches.count
@@ -51,6 +56,13 @@ struct VariantFinder {
         addRuns(of: first..<stretches.count)
     }
 
+    @inline(never)
+    private mutating func join(_ word: Range<Int>) {
+        if chain.isEmpty { chain.append(previous) }
+        chain.append(word)
+    }
+
+    @inline(never)
     private mutating func endChain() {
         stretches.append(chain[0].lowerBound..<previous.upperBound)
         // The words themselves have plain terms.
@@ -91,6 +103,13 @@ struct VariantFinder {
         guard !previous.isEmpty, previous.upperBound < token.lowerBound,
             text[previous.upperBound] != 0x20 || text[token.lowerBound] <= 0x39
         else { return false }
+        return Self.joins(token, to: previous, in: text)
+    }
+
+    @inline(never)
+    private static func joins(_ token: Range<Int>, to previous: Range<Int>, in text: Span<UInt8>)
+        -> Bool
+    {
         let gap = text.extracting(previous.upperBound..<token.lowerBound)
         let (scalar, length) = gap.withUnsafeBytes { ScalarDecoder.decode($0, at: 0) }
         guard length == gap.count, let digits = Self.digitsWanted(behind: scalar) else {
@@ -126,7 +145,11 @@ struct VariantFinder {
     /// parts have about three letters or more, and digits only at their ends.
     @inline(__always)
     private static func isCamelCase(_ word: Span<UInt8>) -> Bool {
-        guard word.count >= 5, word[0] > 0x39 else { return false }
+        word.count >= 5 && word[0] > 0x39 && mayHaveInnerCapital(word) && hasNameParts(word)
+    }
+
+    @inline(never)
+    private static func hasNameParts(_ word: Span<UInt8>) -> Bool {
         // The letters beyond those that the parts so far need.
         var (spare, hasParts) = (word.count &- 2, false)
         for place in 1..<word.count where word[place] < 0x61 {
@@ -144,6 +167,19 @@ struct VariantFinder {
         return hasParts
     }
 
+    /// Looks at four bytes at a time of a word of five or more. Only capitals of ASCII lack 0x20
+    /// among its letters and digits.
+    @inline(__always)
+    private static func mayHaveInnerCapital(_ word: Span<UInt8>) -> Bool {
+        let last = word.count &- 4
+        var (common, place) = (word.load(UInt32.self, at: last), 1)
+        repeat {
+            common &= word.load(UInt32.self, at: place)
+            place &+= 4
+        } while place < last
+        return ~common & 0x2020_2020 != 0
+    }
+
     /// A capital begins a part behind a small letter, or before one. `URLs` has only one part.
     @inline(__always)
     private static func beginsPart(at place: Int, of word: Span<UInt8>) -> Bool {
@@ -154,6 +190,7 @@ struct VariantFinder {
     }
 
     /// Whether folding takes something from a word that a stemmer looks at.
+    @inline(never)
     private static func hasAccent(_ word: Span<UInt8>) -> Bool {
         word.withUnsafeBytes { word in
             var place = 0
@@ -180,10 +217,11 @@ struct VariantFinder {
 extension Tokenizer {
     /// Gives the tokens of a text as `tokenize` does, and then its variant terms, each with the
     /// bytes of the text that it comes from.
+    @inline(__always)
     package mutating func tokenize(
         _ text: Span<UInt8>,
         words: (_ token: UnsafeRawBufferPointer, _ position: UInt32, Range<Int>) -> Void,
-        variants: (_ term: [UInt8], Range<Int>) -> Void
+        variants: (_ term: UnsafeRawBufferPointer, Range<Int>) -> Void
     ) {
         var finder = VariantFinder(text)
         text.withUnsafeBytes { bytes in
@@ -192,12 +230,18 @@ extension Tokenizer {
                 finder.note(kind, start..<end, in: text)
             }
         }
-        for stretch in finder.finish() where stretch.count > 1 {
-            if latinVariant.make(of: text.extracting(stretch)) {
-                variants(latinVariant.term, stretch)
-            } else if let spelling = Spelling(text.extracting(stretch), &self) {
-                variants(spelling.variant, stretch)
-            }
+        if finder.hasStretches { giveVariants(of: finder.finish(), in: text, to: variants) }
+    }
+
+    @inline(never)
+    private mutating func giveVariants(
+        of stretches: ArraySlice<Range<Int>>, in text: Span<UInt8>,
+        to body: (UnsafeRawBufferPointer, Range<Int>) -> Void
+    ) {
+        for stretch in stretches where stretch.count > 1 {
+            if LatinVariant.make(of: text.extracting(stretch), { body($0, stretch) }) { continue }
+            let term = Spelling(text.extracting(stretch), &self)?.variant
+            term?.withUnsafeBytes { body($0, stretch) }
         }
     }
 }

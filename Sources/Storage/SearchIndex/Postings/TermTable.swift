@@ -8,6 +8,7 @@ struct TermTable {
     private var marks: [Mark] = []
     /// Term number + 1, or 0; the size is a power of two.
     private var slots: [UInt32]
+    private let key: KeyedHash.Key = KeyedHash.key
 
     /// The length of a word, and two words of its bytes: all of them, up to 16.
     private struct Mark: Equatable {
@@ -23,10 +24,11 @@ struct TermTable {
                 ? KeyedHash.words(of: word) : (UInt64(truncatingIfNeeded: KeyedHash.of(word)), 0)
         }
 
-        var hash: Int { KeyedHash.of(first, second, seed: count) }
+        @inline(__always)
+        func hash(_ key: KeyedHash.Key) -> Int { key.hash(first, second, seed: count) }
     }
 
-    init() { slots = [UInt32](repeating: 0, count: 1024) }
+    init() { slots = [UInt32](repeating: 0, count: 256) }
 
     var count: Int { marks.count }
 
@@ -38,7 +40,7 @@ struct TermTable {
     mutating func number(of word: UnsafeRawBufferPointer) -> UInt32 {
         let mark = Mark(word)
         let mask = slots.count &- 1
-        var slot = mark.hash & mask
+        var slot = mark.hash(key) & mask
         while case let taken = slots[slot], taken != 0 {
             let found = taken &- 1
             if marks[Int(found)] == mark, mark.count <= 16 || isEqual(found, word) { return found }
@@ -51,7 +53,7 @@ struct TermTable {
     private mutating func add(_ word: UnsafeRawBufferPointer, _ mark: Mark, at slot: Int) -> UInt32
     {
         let number = UInt32(marks.count)
-        arena.append(contentsOf: word)
+        arena.append(atMost: word.count) { $0.write(raw: word) }
         starts.append(UInt32(arena.count))
         marks.append(mark)
         slots[slot] = number + 1
@@ -68,11 +70,19 @@ struct TermTable {
         var larger = [UInt32](repeating: 0, count: slots.count * 2)
         let mask = larger.count - 1
         for (number, mark) in marks.enumerated() {
-            var slot = mark.hash & mask
+            var slot = mark.hash(key) & mask
             while larger[slot] != 0 { slot = (slot + 1) & mask }
             larger[slot] = UInt32(number) + 1
         }
         slots = larger
+    }
+
+    /// Forgets all words, and keeps the memory.
+    mutating func removeAll() {
+        arena.removeAll(keepingCapacity: true)
+        starts.removeLast(marks.count)
+        marks.removeAll(keepingCapacity: true)
+        slots.withUnsafeMutableBufferPointer { $0.update(repeating: 0) }
     }
 
     /// Gives the bytes of a word to `body`.

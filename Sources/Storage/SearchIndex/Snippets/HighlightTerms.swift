@@ -185,7 +185,7 @@ struct HighlightTerms: Sendable {
         let units = text.assumingMemoryBound(to: UInt8.self)
         tokenizer.tokenize(
             units.span, words: { term, _, range in words.append((Array(term), range)) },
-            variants: { variants.append(($0, $1)) })
+            variants: { variants.append((Array($0), $1)) })
         var marks: [HighlightMark] = []
         let workMax = Self.formWorkMax / forms.count
         for (word, leaf) in forms {

@@ -14,7 +14,7 @@ extension SearchSnapshot {
     ) throws(SearchError) -> SearchSnapshot {
         if builder.isEmpty { return self }
         var entries = entries
-        let touched = builder.touched()
+        let touched = builder.touched(until: entries.first?.summary.maxTime ?? 0)
         for index in entries.indices {
             try touched.kill(in: entries[index].handle, &entries[index].dead)
         }

@@ -229,7 +229,7 @@ extension SearchStore {
         precondition(
             cursor.count <= SearchManifestFormat.cursorBytesMax, "a cursor of bounded size")
         var next = live
-        let touched = builder.touched()
+        let touched = builder.touched(until: live.map(\.summary.maxTime).max() ?? 0)
         for index in next.indices { try touched.kill(in: next[index].handle, &next[index].dead) }
         pause()
         try changing { (store) throws(SearchError) in

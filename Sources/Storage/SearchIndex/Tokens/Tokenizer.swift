@@ -19,10 +19,10 @@ enum TokenKind {
 /// Turns text into the terms of the index, by one implementation for messages and queries. A change
 /// that gives any text other terms needs a new `version`.
 ///
-/// ASCII words without apostrophes are folded in one loop. Other tokens go scalar by scalar through
-/// the tables: a scalar is mapped (NFKC_Casefold, decomposed), and the result is stripped, composed
-/// and added to the open token. Only `init` allocates, and the work is linear in the text: of a
-/// word about the first 1,020 bytes are read, of a character 16 marks.
+/// ASCII words without apostrophes are folded eight bytes at a time. Other tokens go scalar by
+/// scalar through the tables: a scalar is mapped (NFKC_Casefold, decomposed), and the result is
+/// stripped, composed and added to the open token. Only `init` allocates, and the work is linear in
+/// the text: of a word about the first 1,020 bytes are read, of a character 16 marks.
 ///
 /// Rules: docs/formats/search-tokens.md.
 package struct Tokenizer: ~Copyable {
@@ -45,7 +45,6 @@ package struct Tokenizer: ~Copyable {
     var token = OpenToken()
     /// Those of the open token, if it is a word.
     var parts = WordParts()
-    var latinVariant: LatinVariant = LatinVariant()
     private var position: UInt32 = 0
 
     /// A tokenizer for any number of texts, one after the other.
@@ -80,20 +79,19 @@ package struct Tokenizer: ~Copyable {
         let (ascii, buffer) = (ScalarTables.ascii, buffer)
         var offset = 0
         while offset < text.count {
-            var folded = ascii[Int(text[offset])]
-            if folded < Self.wordBytes.lowerBound {
+            if ascii[Int(text[offset])] < Self.wordBytes.lowerBound {
                 offset &+= 1
                 continue
             }
             let start = offset
-            let limit = min(text.count, start &+ Self.tokenBytesMax)
-            while folded <= Self.wordBytes.upperBound {
-                buffer[offset &- start] = folded
-                offset &+= 1
-                if offset == limit { break }
-                folded = ascii[Int(text[offset])]
-                if folded < Self.wordBytes.lowerBound { break }
-            }
+            var run = 0
+            repeat {
+                let eight = EightBytes(text, at: offset)
+                UnsafeMutableRawPointer(buffer + (offset &- start))
+                    .storeBytes(of: eight.folded, as: UInt64.self)
+                run = eight.wordBytes
+                offset &+= run
+            } while run == 8 && offset &- start < Self.tokenBytesMax
             let next = offset < text.count ? text[offset] : 0
             let mayGoOn =
                 ascii[Int(next)] >= Self.wordBytes.lowerBound || Apostrophes.contains(ascii: next)
@@ -107,10 +105,13 @@ package struct Tokenizer: ~Copyable {
                 sink(.part, .init(rebasing: word[digit...]), position, start &+ digit, offset)
             }
             position &+= 1
+            // What ended the word begins none.
+            offset &+= 1
         }
     }
 
     /// Where the digits begin in a word of ASCII that has letters and then only digits, as `v4`.
+    @inline(never)
     private static func numberStart(in word: UnsafeRawBufferPointer) -> Int? {
         guard let digit = word.firstIndex(where: { $0 <= 0x39 }), digit > 0,
             word[digit...].allSatisfy({ $0 <= 0x39 })

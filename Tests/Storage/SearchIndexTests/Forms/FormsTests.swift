@@ -25,7 +25,7 @@ struct FormsTests {
                         tokenizer.tokenize(text.utf8Span.span) { term, position, _ in
                             give(term, position)
                         } variants: { term, _ in
-                            if hasVariants { term.withUnsafeBytes { give($0, count) } }
+                            if hasVariants { give(term, count) }
                             count += 1
                         }
                     }
@@ -69,7 +69,7 @@ struct FormsTests {
 
     @Test("The short way for Latin letters makes the same variant terms")
     func latin() {
-        var (random, latin) = (SplitMix64(seed: 74), LatinVariant())
+        var random = SplitMix64(seed: 74)
         var tokenizer = Tokenizer()
         let ascii = Array("aaeeouAEOUsS019-_., '".unicodeScalars)
         var madeCount = 0
@@ -81,9 +81,10 @@ struct FormsTests {
                     (random.next() % 4 == 0 ? other : nil)
                         ?? ascii[Int(random.next() % UInt64(ascii.count))])
             }
-            guard latin.make(of: text.utf8Span.span) else { continue }
+            var term: [UInt8] = []
+            guard LatinVariant.make(of: text.utf8Span.span, { term = Array($0) }) else { continue }
             madeCount += 1
-            #expect(latin.term == Spelling(text.utf8Span.span, &tokenizer)?.variant, "\(text)")
+            #expect(term == Spelling(text.utf8Span.span, &tokenizer)?.variant, "\(text)")
         }
         #expect(madeCount > 10_000)
     }
@@ -190,7 +191,7 @@ struct FormsTests {
             tokenizer.tokenize(
                 text.utf8Span.span,
                 words: { term, _, _ in plain.append(Spelling(term: Array(term))) },
-                variants: { term, _ in variants.append(term) })
+                variants: { term, _ in variants.append(Array(term)) })
             return (plain + variants.compactMap { Spelling(variant: $0, &other) })
                 .reduce(into: Set<[UInt8]>()) { $0.formUnion(Self.keys($1, stemmers, &other)) }
         }
