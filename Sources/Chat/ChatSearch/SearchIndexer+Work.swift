@@ -31,6 +31,18 @@ extension SearchIndexer {
             if index == 0 { shard(group)?.drop(group) } else { shard(group)?.beginAnew() }
         }
         for group in batch.lost.sorted() { shard(group)?.beginAnew() }
+        batchOrder = orderByIndex()
+    }
+
+    /// The touches of one index follow each other, in the order in which they came. Taking turns,
+    /// the tails would push each other's terms out of the processor's cache.
+    private func orderByIndex() -> [Int] {
+        if shards.count == 1 { return Array(batch.touches.indices) }
+        var places = [[Int]](repeating: [], count: shards.count + 1)
+        for place in batch.touches.indices {
+            places[Int(shard(batch.touches[place].shard)?.shard ?? 0)].append(place)
+        }
+        return Array(places.joined())
     }
 
     /// True when the batch is worked off.
@@ -38,7 +50,7 @@ extension SearchIndexer {
         while batchPlace < batch.touches.count {
             if budget <= 0 { return false }
             if workOffTouch(&budget) { batchPlace += 1 }
-            if batchPlace % 8 == 0 { pause() }
+            if batchPlace % 16 == 0 { pause() }
         }
         endBatch()
         return true
@@ -46,8 +58,12 @@ extension SearchIndexer {
 
     /// True when all entries of the next touch were looked at.
     private func workOffTouch(_ budget: inout Int) -> Bool {
-        let touch = batch.touches[batchPlace]
-        guard let shard = shard(touch.shard), !shard.mustRebuild else { return true }
+        let place = batchOrder[batchPlace]
+        let touch = batch.touches[place]
+        guard let shard = shard(touch.shard) else { return true }
+        // A search may have ended the tail's growth, and shares it: adding would copy it.
+        if shard.isTailFull, !shard.isClosed { commit(shard) }
+        if shard.mustRebuild { return true }
         let first = touch.seqs.lowerBound
         let room = max(1, min(budget, shard.tailRoom))
         let last = min(touch.seqs.upperBound, first + UInt64(room) - 1)
@@ -72,7 +88,7 @@ extension SearchIndexer {
         budget -= Int(last - first) + 1
         if shard.isTailFull, !shard.isClosed { commit(shard) }
         if last == touch.seqs.upperBound { return true }
-        batch.touches[batchPlace].seqs = (last + 1)...touch.seqs.upperBound
+        batch.touches[place].seqs = (last + 1)...touch.seqs.upperBound
         return false
     }
 
@@ -83,16 +99,19 @@ extension SearchIndexer {
         if batch.isErasing {
             for shard in shards { shard.wantPurge() }
         }
-        if batch.isCut || batch.isErasing {
-            for shard in shards where shard.isBehind && !dueCommits.contains(shard.shard) {
-                dueCommits.append(shard.shard)
-            }
-        }
+        if batch.isCut || batch.isErasing { planCommits(where: \.isBehind) }
+        if !batch.touches.isEmpty { quietDueNs = nowNs &+ SearchLimits.quietNs }
         batch = .init(applied: [LogIndex](repeating: 0, count: batch.applied.count))
-        batchPlace = 0
+        (batchOrder, batchPlace) = ([], 0)
     }
 
     // MARK: The disk
+
+    func planCommits(where isDue: (SearchShard) -> Bool) {
+        for shard in shards where isDue(shard) && !dueCommits.contains(shard.shard) {
+            dueCommits.append(shard.shard)
+        }
+    }
 
     /// A shard is not opened while a merge writes into its directory.
     func mayOpen(_ shard: SearchShard) -> Bool { merging != shard.shard }
@@ -114,7 +133,7 @@ extension SearchIndexer {
     func commit(_ shard: SearchShard) {
         nameChildren(of: shard)
         do throws(SearchError) {
-            try shard.commit { [self] in pause() }
+            try shard.commit(isBusy: nowNs < quietDueNs) { [self] in pause() }
             noteMergeDebt()
         } catch {
             fail(shard, error)

@@ -48,6 +48,8 @@ package final class SearchIndexer: @unchecked Sendable {
     var tokenizer = Tokenizer()
     /// Taken out of the box and not yet worked off.
     var batch: SearchTouches.Batch
+    /// The places of its touches in the order of work, and how many of those are done.
+    var batchOrder: [Int] = []
     var batchPlace = 0
     /// Shards to commit, in order.
     var dueCommits: [GroupID] = []
@@ -56,6 +58,8 @@ package final class SearchIndexer: @unchecked Sendable {
     /// When the scan goes on, and when merges do after one that failed.
     var scanDueNs: UInt64 = 0
     var mergeDueNs: UInt64 = 0
+    /// When the node counts as quiet, unless more is touched.
+    var quietDueNs: UInt64 = 0
     private var isTurnPlanned = false
     /// When the lane comes back by itself.
     private var timerNs: UInt64?
@@ -77,8 +81,8 @@ package final class SearchIndexer: @unchecked Sendable {
     /// - Parameter directory: where the shards' directories lie.
     package init(
         store: ShardStore, fileSystem: any FileSystem, directory: String,
-        clock: any Clock, scheduler: any Scheduler, tailEventsMax: Int, touches: SearchTouches,
-        figures: SearchFigures,
+        clock: any Clock, scheduler: any Scheduler, tailEventsMax: Int, tailBytesMax: Int,
+        touches: SearchTouches, figures: SearchFigures,
         hasRoom: @escaping @Sendable () -> Bool,
         notice: @escaping @Sendable (String) -> Void
     ) {
@@ -95,7 +99,8 @@ package final class SearchIndexer: @unchecked Sendable {
         pace = SearchPace(scheduler: scheduler, touches: touches)
         batch = .init(applied: [LogIndex](repeating: 0, count: shards.all.count))
         let share = max(SearchLimits.tailShareMin, tailEventsMax / shards.dataShards.count)
-        let shareBytes = SearchLimits.tailBytesMax / shards.dataShards.count
+        // Half of a tail's bytes are for writing it, and only one is written at a time.
+        let shareBytes = 2 * tailBytesMax / (shards.dataShards.count + 1)
         self.shards = shards.all.compactMap { shard in
             shards.slots(of: shard).map { slots in
                 var position = IndexedPosition(founder: shard)
@@ -266,6 +271,7 @@ package final class SearchIndexer: @unchecked Sendable {
         }
         var budget = SearchLimits.turnRows
         let isDone = workOff(&budget)
+        if isDone, now >= quietDueNs { planCommits(where: \.isTailGrown) }
         if !dueCommits.isEmpty, let shard = shard(dueCommits.removeFirst()), shard.isBehind {
             commit(shard)
         }
@@ -274,11 +280,12 @@ package final class SearchIndexer: @unchecked Sendable {
         if isDone, dueCommits.isEmpty { planLater() } else { plan() }
     }
 
-    /// Comes back when the next shard is to be opened, or the scan is to go on.
+    /// Comes back when the next shard is to be opened or committed, or the scan is to go on.
     private func planLater() {
         let now = nowNs
         var due = shards.filter(\.isClosed).map(\.dueNs)
         due += shards.filter(\.isScanning).map { max(scanDueNs, $0.dueNs) }
+        if shards.contains(where: \.isTailGrown) { due.append(quietDueNs) }
         guard var first = due.min() else { return }
         // A shard that waits for a merge to end would be due again and again.
         first = max(first, now &+ SearchLimits.restNs)

@@ -8,17 +8,17 @@ package enum SearchLimits {
     static let heldBytesMax = 4 << 20
     /// The indexer looks so long after the first entry that touched something, unless it is asked.
     static let delay = Duration.milliseconds(100)
-    /// Changes that a shard's index holds in memory while it cannot make them durable; above it the
-    /// index is made anew.
-    static let heldEventsMax = 16_384
+    /// A tail that nobody searches takes this many times its usual changes, which saves its
+    /// documents one tier of merges.
+    static let tailGrowth: Int = 8
+    /// Such a tail is committed when nothing was touched for so long: 250 ms.
+    static let quietNs: UInt64 = 250_000_000
     /// The shards divide the changes that may wait in memory, but each may hold this many.
     static let tailShareMin = 2_048
     /// So many changes are prepared for searches once and for all; fewer again with what follows.
     static let stageEvents = 128
-    /// Bytes of those changes.
-    static let tailBytesMax = 8 << 20
-    /// The shards divide those bytes too, but each may hold this many.
-    static let tailShareBytesMin: Int = 2 << 20
+    /// The shards divide the bytes of those changes too, but each may have this many.
+    static let tailShareBytesMin: Int = 1 << 20
     /// Rows that the indexer looks at in one turn.
     static let turnRows = 1_024
     /// Rows that it looks at before it answers one who asks; what is left is said to be missing.

@@ -58,6 +58,8 @@ final class SearchShard {
     /// What earlier looks made of the store and the tail's first `stagedEvents`.
     private var staged: SearchStage?
     private var stagedEvents = 0
+    /// Somebody has looked at this tail.
+    private var isSearched: Bool = false
     private let tailEventsMax: Int
     private let tailBytesMax: Int
     /// Dead documents are to leave the disk: those of the tail too, or those that died up to a
@@ -75,11 +77,11 @@ final class SearchShard {
 
     /// - Parameters:
     ///   - position: how far the shard's rows go, as recovered.
-    ///   - tailEventsMax: changes that the tail holds before they are made durable.
+    ///   - tailEventsMax: changes that the tail usually holds before they are made durable.
     init(
         _ shard: GroupID, slots: ClosedRange<Slot>, directory: String, files: any FileSystem,
         position: IndexedPosition, vacant: [GroupID], tailEventsMax: Int,
-        tailBytesMax: Int = SearchLimits.tailBytesMax
+        tailBytesMax: Int
     ) {
         self.shard = shard
         self.slots = slots
@@ -103,10 +105,15 @@ final class SearchShard {
     var isClosed: Bool { if case .closed = phase { true } else { false } }
     var tailEvents: Int { tail.eventCount }
 
-    /// Changes that the tail takes before it is full.
-    var tailRoom: Int { tailEventsMax - tail.eventCount }
+    /// Changes that the tail takes before it is full. Searches add a segment in memory for every
+    /// few of them, so only a tail without searches may grow.
+    var tailRoom: Int {
+        tailEventsMax * (isSearched ? 1 : SearchLimits.tailGrowth) - tail.eventCount
+    }
     /// True when the tail must be committed before more is added.
-    var isTailFull: Bool { tail.eventCount >= tailEventsMax || tail.isFull }
+    var isTailFull: Bool { tailRoom <= 0 || tail.isFull }
+    /// True when the tail is to be committed as soon as the node is quiet.
+    var isTailGrown: Bool { isWhole && tail.eventCount >= tailEventsMax }
 
     /// True when a cut of the tree now would leave the store behind.
     var isBehind: Bool {
@@ -121,6 +128,7 @@ final class SearchShard {
 
     /// Those who look often pay for what is new alone: many events become a stage that stays.
     private var currentStage: SearchStage {
+        isSearched = true
         if let stage { return stage }
         let below = staged ?? SearchStage(store?.snapshot ?? .empty)
         staged = below
@@ -140,9 +148,14 @@ final class SearchShard {
     /// The store or the whole tail is another.
     private func forgetStages() { (stage, staged, stagedEvents) = (nil, nil, 0) }
 
-    private func emptyTail() {
-        tail = SegmentBuilder(memoryMax: tailBytesMax)
+    private func emptyTail(keepingMemory: Bool = false) {
         forgetStages()
+        if keepingMemory {
+            tail.removeAll()
+        } else {
+            tail = SegmentBuilder(memoryMax: tailBytesMax)
+        }
+        isSearched = false
     }
 
     // MARK: Opening
@@ -273,7 +286,7 @@ final class SearchShard {
             tail.remove(key)
         }
         // Nowhere to put it: the rows are read again when there is.
-        if isClosed, tail.eventCount >= SearchLimits.heldEventsMax || tail.isFull {
+        if isClosed, tail.memoryBytes >= tailBytesMax + tailBytesMax / 2 {
             (mustRebuild, isComplete) = (true, false)
             emptyTail()
         }
@@ -304,13 +317,16 @@ final class SearchShard {
     func took(upTo index: LogIndex, of shard: GroupID) { taken[shard] = max(taken[shard], index) }
 
     /// Makes the tail durable. Blocks on the disk.
-    func commit(pause: @escaping () -> Void = {}) throws(SearchError) {
+    ///
+    /// - Parameter isBusy: more is coming, so a large tail keeps its memory. Fresh pages cost a
+    ///   fault each.
+    func commit(isBusy: Bool = false, pause: @escaping () -> Void = {}) throws(SearchError) {
         precondition(!isClosed, "an open index is committed")
         let cursor = isWhole ? taken.cursor : []
         try store?.commit(tail, cursor: cursor, pause: pause)
         if isWhole { committed = taken }
         if isWhole, case .afterCommit = purge { purge = .until(generation) }
-        emptyTail()
+        emptyTail(keepingMemory: isBusy && (isTailGrown || tail.isFull))
         pauseNs = 0
     }
 

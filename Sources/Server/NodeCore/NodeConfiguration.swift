@@ -56,7 +56,7 @@ package struct NodeConfiguration: Sendable {
     /// Shards beside the meta shard, should this node found a cluster.
     package var dataShards: UInt32 = 16
     /// Changes that a shard's search index holds in memory before it makes them durable. With many
-    /// shards each holds fewer.
+    /// shards each holds fewer, and during a burst without searches more.
     package var searchTailEventsMax = 8_192
     /// By which rules it can go; tests lower it to write the data of an earlier release.
     package var newestLevel = ShardLevel.newest
@@ -78,6 +78,9 @@ package struct NodeConfiguration: Sendable {
 
     /// The size of one memtable. Writers are slowed down while all together hold twice as much.
     package var memtableBytes: Int { min(memoryBudget / 8, 512 << 20) }
+
+    /// Bytes for the changes that the search indexes hold in memory, and for writing them.
+    package var searchTailBytesMax: Int { min(max(memoryBudget / 32, 8 << 20), 16 << 20) }
 
     /// Half of the budget, less the 80 MiB that the program, merges, indexing and the allocator
     /// need beside memtables and caches. A small budget still gives it a quarter, up to 32 MiB.

@@ -115,7 +115,8 @@ struct NodeOpening {
         SearchIndexer(
             store: store, fileSystem: seams.fileSystem,
             directory: directory.searchPath, clock: seams.clock, scheduler: seams.scheduler,
-            tailEventsMax: configuration.searchTailEventsMax, touches: touches, figures: figures,
+            tailEventsMax: configuration.searchTailEventsMax,
+            tailBytesMax: configuration.searchTailBytesMax, touches: touches, figures: figures,
             hasRoom: { disk.hasRoomForSearch }, notice: hooks.incident)
     }
 

@@ -4,7 +4,9 @@ import Simulation
 import TestSupport
 import Testing
 
+@testable import ChatNode
 @testable import ChatSearch
+@testable import ClusterControl
 @testable import NodeCore
 
 @Suite struct SearchPaceTests {
@@ -33,6 +35,28 @@ import Testing
         #expect(try #require(before.max()) < 0.1)
         #expect(during.last == 1)
         #expect(try #require(after.max()) < 0.1)
+        world.stop()
+    }
+
+    @Test("A tail grows during a burst, and no longer than the burst lasts")
+    func burst() throws {
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 1) {
+            $0.memoryBudget = 64 << 20
+            $0.searchTailEventsMax = 4
+        }
+        func send(_ cids: Range<UInt64>) -> Int? {
+            for cid in cids {
+                #expect(world.send("tea", to: .user(bob.user), by: ann, cid: cid) != nil)
+            }
+            world.pass(.seconds(1))
+            return world.node?.reports.search().segments
+        }
+        #expect(send(0..<3) == 0)
+        #expect(send(3..<20) == 1)
+        // Searches keep it small.
+        _ = try world.search(SearchQuery(text: "tea"), for: bob)
+        #expect(send(20..<40) == 3)
+        #expect(world.node?.reports.search().documents == 40)
         world.stop()
     }
 

@@ -15,7 +15,8 @@ import Testing
             position[2] = hasChild ? 9 : 0
             let index = SearchShard(
                 1, slots: Slot(rawValue: 0)...Slot(rawValue: 9), directory: "/search", files: files,
-                position: position, vacant: hasChild ? [] : [2], tailEventsMax: 8)
+                position: position, vacant: hasChild ? [] : [2], tailEventsMax: 8,
+                tailBytesMax: 1 << 20)
             try index.open()
             return index
         }
@@ -33,7 +34,7 @@ import Testing
         let index = SearchShard(
             1, slots: Slot(rawValue: 0)...Slot(rawValue: 9), directory: "/search",
             files: SimulatedFileSystem(), position: IndexedPosition(founder: 1), vacant: [],
-            tailEventsMax: 8)
+            tailEventsMax: 8, tailBytesMax: 1 << 20)
         try index.open()
         let before = index.current
         index.drop(1)
