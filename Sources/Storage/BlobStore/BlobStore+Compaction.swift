@@ -69,7 +69,7 @@ extension BlobStore {
         var moved: UInt64 = 0
         while moved < bytesMax, let (hash, location) = nextBlob(of: id) {
             let content = try bytes(hash, at: location, 0..<location.length)
-            _ = try write(content, as: hash, replacing: location)
+            _ = try write([ShortBlob(hash: hash, bytes: content, replaced: location)])
             moved += BlobFormat.recordBytes(location.length)
             state.withLock { $0.compacted.passed += 1 }
         }

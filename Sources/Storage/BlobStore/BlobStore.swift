@@ -51,6 +51,14 @@ package final class BlobStore: Sendable {
         var isSealed = false
     }
 
+    /// A blob for the shared volume.
+    struct ShortBlob {
+        let hash: BlobHash
+        let bytes: [UInt8]
+        /// Where the blob stands, if compaction moves it.
+        var replaced: BlobLocation?
+    }
+
     /// A record that is written and not synced.
     struct Unsynced {
         let hash: BlobHash
@@ -75,6 +83,11 @@ package final class BlobStore: Sendable {
         var uploadBytes: UInt64 = 0
         var nextID: UInt64 = 1
         var isDead = false
+
+        /// Where a blob stands that is sound, or that waits for its first sync.
+        func written(_ hash: BlobHash) -> BlobLocation? {
+            index.sound(hash) ?? unsynced.first { $0.hash == hash && $0.replaced == nil }?.location
+        }
     }
 
     let fileSystem: any FileSystem
@@ -89,7 +102,7 @@ package final class BlobStore: Sendable {
     private let syncing = Mutex(())
     /// Held while the shared volume grows or is sealed. Readers need only `state`, so they never
     /// wait for a write.
-    private let appending = Mutex(())
+    private let appending: Mutex<RecordBatch> = Mutex(RecordBatch())
     /// What the start could not read, below what was durable.
     package let corruption: [Corruption]
     /// The volumes that ended in an incomplete write at the start, as after a crash.
@@ -174,11 +187,25 @@ package final class BlobStore: Sendable {
     /// Writes down how far the shared volume is durable, unless that is on record: corruption is
     /// then told from a torn tail. For the owner to call when uploads pause.
     package func mark() throws(BlobError) {
+        appending.withLock { $0.freeMemory() }
         try inSync { () throws(BlobError) in try syncAndMark() }
     }
 
     /// Whether a blob of this length goes to the shared volume, and so shares its sync.
     package func isShort(_ length: UInt64) -> Bool { length <= options.sharedBytesMax }
+
+    /// Ends uploads, and writes the short ones to the shared volume at once, without waiting for a
+    /// sync. The next ``BlobWriter/finish(as:)`` of any short blob then syncs for all that are
+    /// staged. A staged blob may come into the store even if it is abandoned. If the write fails,
+    /// none of them is staged.
+    package func stage(_ uploads: [(writer: BlobWriter, hash: BlobHash)]) throws(BlobError) {
+        let short = uploads.compactMap { writer, hash in
+            writer.takeShortBlob().map { (writer: writer, blob: ShortBlob(hash: hash, bytes: $0)) }
+        }
+        if short.isEmpty { return }
+        let locations = try write(short.map(\.blob))
+        for (upload, location) in zip(short, locations) { upload.writer.note(stagedAt: location) }
+    }
 
     /// Has the disk begin to write the staged blobs, so that it works while the caller does. This
     /// promises nothing.
@@ -198,22 +225,24 @@ package final class BlobStore: Sendable {
         }
     }
 
-    /// Appends a short blob to the shared volume, unless it is here already and is not to be moved.
-    func write(
-        _ bytes: [UInt8], as hash: BlobHash, replacing replaced: BlobLocation?
-    ) throws(BlobError) -> BlobLocation {
+    /// Appends blobs to the shared volume, except those that are here already and do not move.
+    func write(_ blobs: [ShortBlob]) throws(BlobError) -> [BlobLocation] {
         while true {
-            let location = try appending.withLock { (_) throws(BlobError) -> BlobLocation? in
+            let locations = try appending.withLock { (batch) throws(BlobError) -> [BlobLocation]? in
                 let (known, volume) = try state.withLock { (state) throws(BlobError) in
                     if state.isDead { throw .dead }
-                    let pending = state.unsynced.first { $0.hash == hash && $0.replaced == nil }
-                    return (state.index.sound(hash) ?? pending?.location, state.shared)
+                    let known = blobs.map { $0.replaced == nil ? state.written($0.hash) : nil }
+                    return (known, state.shared)
                 }
-                if let known, replaced == nil { return known }
-                guard let volume, hasRoom(volume) else { return nil }
-                return try append(bytes, as: hash, replacing: replaced, to: volume)
+                let new = zip(blobs, known).compactMap { blob, known in known == nil ? blob : nil }
+                var appended: ArraySlice<BlobLocation> = []
+                if !new.isEmpty {
+                    guard let volume, hasRoom(volume) else { return nil }
+                    appended = try append(new, to: volume, through: &batch)[...]
+                }
+                return known.map { $0 ?? appended.removeFirst() }
             }
-            if let location { return location }
+            if let locations { return locations }
             try seal { !hasRoom($0) }
             try makeSharedVolume()
         }
@@ -223,17 +252,13 @@ package final class BlobStore: Sendable {
         !volume.isSealed && volume.end < options.volumeBytes
     }
 
-    /// Writes a record at the end of the shared volume. `appending` is held.
+    /// Writes records at the end of the shared volume. `appending` is held.
     private func append(
-        _ bytes: [UInt8], as hash: BlobHash, replacing replaced: BlobLocation?, to volume: Volume
-    ) throws(BlobError) -> BlobLocation {
-        let length = UInt64(bytes.count)
-        let header = BlobRecordHeader(
-            kind: .blob, length: length, mark: volume.durableEnd, hash: hash)
+        _ blobs: [ShortBlob], to volume: Volume, through batch: inout RecordBatch
+    ) throws(BlobError) -> [BlobLocation] {
+        let locations = batch.fill(with: blobs, for: volume)
         do throws(DiskError) {
-            try VolumePage.write(
-                bytes, behind: header.encode(salt: volume.salt, offset: volume.end),
-                at: volume.end, salt: volume.salt, to: volume.file)
+            try batch.write(to: volume.file)
         } catch {
             // Appending to a bad sector would fail every time.
             if error.reason == .inputOutput { state.withLock { $0.shared?.isSealed = true } }
@@ -243,15 +268,15 @@ package final class BlobStore: Sendable {
             }
             throw .disk(error)
         }
-        let location = BlobLocation(volume: volume.id, offset: volume.end, length: length)
-        let end = volume.end + BlobFormat.recordBytes(length)
         state.withLock { state in
-            state.shared?.end = end
-            state.shared?.blobEnd = end
-            state.shared?.markedEnd = header.mark
-            state.unsynced.append(Unsynced(hash: hash, location: location, replaced: replaced))
+            state.shared?.end = batch.end
+            state.shared?.blobEnd = batch.end
+            state.shared?.markedEnd = volume.durableEnd
+            state.unsynced += zip(blobs, locations).map {
+                Unsynced(hash: $0.hash, location: $1, replaced: $0.replaced)
+            }
         }
-        return location
+        return locations
     }
 
     /// Makes the shared volume durable and stops writing to it, if it `isDone`.

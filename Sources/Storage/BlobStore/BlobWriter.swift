@@ -84,25 +84,23 @@ package final class BlobWriter: Sendable {
         }
     }
 
-    /// Writes a short blob to the shared volume without waiting for a sync. The next
-    /// ``finish(as:)`` of any short blob then syncs for all that are staged. A staged blob may come
-    /// into the store even if it is abandoned.
-    ///
-    /// - Returns: false for a long blob, which has a file and a sync of its own.
-    package func stage(as hash: BlobHash) throws(BlobError) -> Bool {
-        try state.withLock { (state) throws(BlobError) in
-            guard case .memory = state.target else { return false }
-            let bytes = exchange(&state.buffer, with: [])
+    /// Ends a short upload and returns its bytes. Nil for one that has ended, and for a long one,
+    /// which has a file and a sync of its own.
+    func takeShortBlob() -> [UInt8]? {
+        state.withLock { state in
+            guard case .memory = state.target else { return nil }
             state.target = .ended
-            state.target = .staged(try store.write(bytes, as: hash, replacing: nil))
-            return true
+            return exchange(&state.buffer, with: [])
         }
     }
+
+    /// Those bytes now stand in the shared volume.
+    func note(stagedAt location: BlobLocation) { state.withLock { $0.target = .staged(location) } }
 
     /// Makes the blob durable under `hash`, which is the caller's word for its bytes. When the
     /// store has the blob already, that one stays and these bytes go.
     package func finish(as hash: BlobHash) throws(BlobError) -> BlobLocation {
-        _ = try stage(as: hash)
+        try store.stage([(self, hash)])
         return try state.withLock { (state) throws(BlobError) in
             defer { end(&state) }
             switch state.target {

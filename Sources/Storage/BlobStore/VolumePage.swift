@@ -76,38 +76,6 @@ enum VolumePage {
         }
     }
 
-    /// Writes a record at `offset`: its header, the pages of `bytes` with their checksums, and its
-    /// padding. The bytes go to the file without a copy.
-    static func write(
-        _ bytes: [UInt8], behind header: [UInt8], at offset: UInt64, salt: UInt64, to file: any File
-    ) throws(DiskError) {
-        let count = Int(BlobFormat.pages(UInt64(bytes.count)))
-        let added = Int(BlobFormat.recordBytes(UInt64(bytes.count))) - bytes.count
-        let result = bytes.withUnsafeBytes { content in
-            // These are all other bytes of the record, in their order.
-            var frame = header + repeatElement(0, count: added - header.count)
-            return frame.withUnsafeMutableBytes { frame in
-                var parts = [UnsafeRawBufferPointer(rebasing: frame[..<header.count])]
-                var start = header.count
-                for index in 0..<count {
-                    let page = UnsafeRawBufferPointer(
-                        rebasing: content[(index * BlobFormat.pageBytes)...]
-                            .prefix(BlobFormat.pageBytes))
-                    let place = BlobFormat.pageOffset(record: offset, index: UInt64(index))
-                    let checksum = BlobFormat.pageChecksum(page, salt: salt, offset: place)
-                    frame.storeBytes(
-                        of: checksum.littleEndian, toByteOffset: start, as: UInt64.self)
-                    parts.append(page)
-                    parts.append(.init(rebasing: frame[start...].prefix(BlobFormat.checksumBytes)))
-                    start += BlobFormat.checksumBytes
-                }
-                parts.append(.init(rebasing: frame[start...]))
-                return Result { () throws(DiskError) in try file.write(parts: parts, at: offset) }
-            }
-        }
-        try result.get()
-    }
-
     /// Appends the pages of `bytes`, the first at `offset`, with their checksums.
     static func append(
         _ bytes: ArraySlice<UInt8>, salt: UInt64, offset: UInt64, to target: inout [UInt8]

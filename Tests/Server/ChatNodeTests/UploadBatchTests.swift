@@ -65,6 +65,18 @@ import Testing
         world.stop()
     }
 
+    @Test("If their write fails, each is told so and none is kept")
+    func fullDisk() throws {
+        let (world, ann, _) = try SimulatedNode.withAnnAndBob(seed: 76)
+        _ = try world.upload([1], type: "text/plain", by: ann)
+        let answers = try finish(3, by: ann, in: world)
+        world.files.inject(DiskFault([.write], .noSpace, on: ".volume"))
+        world.run { answers.value.count == 3 }
+        #expect(answers.value.values.map(\.error) == [.diskIsFull, .diskIsFull, .diskIsFull])
+        #expect(world.node?.blobs.count == 1)
+        world.stop()
+    }
+
     @Test("After a power cut at any operation, every record has its bytes")
     func powerCuts() throws {
         for index in 0... {

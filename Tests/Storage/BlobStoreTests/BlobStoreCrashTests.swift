@@ -84,7 +84,7 @@ import Testing
     private static func stage(_ number: UInt64, in store: BlobStore) throws -> BlobWriter {
         let writer = try store.begin()
         try writer.append(BlobWorld.bytes(number, length(number)))
-        _ = try writer.stage(as: BlobWorld.hash(number))
+        try store.stage([(writer, BlobWorld.hash(number))])
         return writer
     }
 

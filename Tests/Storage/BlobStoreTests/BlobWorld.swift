@@ -36,6 +36,20 @@ enum BlobWorld {
             random: SimulatedRandom(seed: 5))
     }
 
+    /// Uploads blobs in one batch.
+    @discardableResult
+    static func put(
+        _ store: BlobStore, together numbers: [UInt64], count: Int
+    ) throws -> [BlobLocation] {
+        let uploads = try numbers.map { number in
+            let writer = try store.begin()
+            try writer.append(bytes(number, count))
+            return (writer: writer, hash: hash(number))
+        }
+        try store.stage(uploads)
+        return try uploads.map { try $0.writer.finish(as: $0.hash) }
+    }
+
     /// Uploads blob `number` in pieces.
     @discardableResult
     static func put(

@@ -160,7 +160,7 @@ final class ResumableUpload: @unchecked Sendable {
                 try sink.append(readPart(index))
                 return assemble(sink, from: index + 1)
             }
-            try sink.stage(as: blob)
+            try sink.complete()
             let made = sink.record(of: blob, by: terms.user)
             try sink.sync(made)
             record = made

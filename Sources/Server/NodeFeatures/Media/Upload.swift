@@ -56,9 +56,8 @@ final class Upload: UploadPort {
             return writer.addToBatch(ending, bytes: Int(sink.sentBytes) + last.count, orRefuse: end)
         }
         writer.onBlobLane(orRefuse: end) { [self] in
-            let blob = writer.newBlobID()
-            try stage(with: last, as: blob)
-            let record = sink.record(of: blob, by: reservation.user)
+            try complete(with: last)
+            let record = sink.record(of: writer.newBlobID(), by: reservation.user)
             writer.onSyncLane(orRefuse: end) { [self] in
                 try sink.sync(record)
                 publish(record, answer: end)
@@ -66,8 +65,8 @@ final class Upload: UploadPort {
         }
     }
 
-    /// Finishes short uploads together. They are hashed while the disk writes them, one sync makes
-    /// all durable, and their records reach the log at once. An upload that fails fails alone.
+    /// Finishes short uploads together: one write and one sync make all durable, and their records
+    /// reach the log at once. An upload that is refused fails alone.
     static func finish(_ batch: [Ending]) {
         guard let writer = batch.first?.upload.writer else { return }
         func succeeds(_ ending: Ending, _ step: (Upload) throws -> Void) -> Bool {
@@ -79,10 +78,16 @@ final class Upload: UploadPort {
                 return false
             }
         }
-        let staged = zip(batch, writer.newBlobIDs(count: batch.count)).filter { ending, blob in
-            succeeds(ending) { try $0.stage(with: ending.last, as: blob) }
+        let staged = zip(batch, writer.newBlobIDs(count: batch.count)).filter { ending, _ in
+            succeeds(ending) { try $0.complete(with: ending.last) }
         }
-        writer.blobs.startWriteback()
+        do {
+            try UploadSink.stage(staged.map { ($0.upload.sink, $1) }, in: writer.blobs)
+        } catch {
+            let failure = writer.blobFailure(error)
+            for (ending, _) in staged { ending.answer(.failure(failure)) }
+            return
+        }
         let hashed = staged.map { ending, blob in
             (ending, ending.upload.sink.record(of: blob, by: ending.upload.reservation.user))
         }
@@ -92,7 +97,7 @@ final class Upload: UploadPort {
         for (ending, record) in durable { ending.upload.publish(record, answer: ending.answer) }
     }
 
-    private func stage(with last: [UInt8], as blob: BlobID) throws {
+    private func complete(with last: [UInt8]) throws {
         guard !isOver.exchange(true, ordering: .relaxed) else { throw Self.over }
         do {
             if !last.isEmpty { try admit(last) }
@@ -100,7 +105,7 @@ final class Upload: UploadPort {
             sink.abandon()
             throw error
         }
-        try sink.stage(with: last, as: blob)
+        try sink.complete(with: last)
     }
 
     private func publish(_ record: BlobRecord, answer: @escaping Answer<BlobView>) {

@@ -37,10 +37,10 @@ final class UploadSink: @unchecked Sendable {
         hash()
     }
 
-    /// Takes the last bytes, and checks and writes the whole file; a refusal leaves nothing.
+    /// Takes the last bytes, and checks the whole file; a refusal leaves nothing.
     /// ``record(of:by:)`` and ``sync(_:)`` must follow. The last bytes are not hashed yet, so
     /// that the disk can work meanwhile.
-    func stage(with last: [UInt8] = [], as blob: BlobID) throws {
+    func complete(with last: [UInt8] = []) throws {
         do {
             try take(last)
             try write(filter.finish())
@@ -50,18 +50,23 @@ final class UploadSink: @unchecked Sendable {
             if let size = request.size, size != sentBytes {
                 throw ServiceError.invalid("Content-Length", "the content has another size")
             }
-            #if PlantedBugs
-                // The name is then made of the hash, so ``sync(_:)`` stages the file.
-                if PlantedBug.shareBytes.isOn { return }
-            #endif
-            _ = try writer.stage(as: BlobName.file(blob).hash)
         } catch {
             writer.abandon()
             throw error
         }
     }
 
-    /// Hashes what is left of the staged file, and returns its record.
+    /// Writes complete short files at once, so that they share a sync.
+    static func stage(_ files: [(sink: UploadSink, blob: BlobID)], in blobs: BlobStore) throws {
+        #if PlantedBugs
+            // The name is then made of the hash, so ``sync(_:)`` stages each file.
+            if PlantedBug.shareBytes.isOn { return }
+        #endif
+        try blobs.stage(files.map { ($0.sink.writer, BlobName.file($0.blob).hash) })
+        blobs.startWriteback()
+    }
+
+    /// Hashes what is left of the complete file, and returns its record.
     func record(of blob: BlobID, by user: UserID) -> BlobRecord {
         hash()
         var record = BlobRecord(
@@ -75,7 +80,7 @@ final class UploadSink: @unchecked Sendable {
         return record
     }
 
-    /// Makes the staged file durable on this node.
+    /// Makes the complete file durable on this node.
     func sync(_ record: BlobRecord) throws { _ = try writer.finish(as: record.name) }
 
     /// Removes what was written. Any thread that may block.
