@@ -59,19 +59,6 @@ import Testing
         #expect(beyond == 0)
     }
 
-    @Test("Parts are written one behind the other", arguments: Kind.allCases, [0, 3, 1_500])
-    func parts(_ kind: Kind, count: Int) throws {
-        let place = try Place(kind)
-        let file = try place.files.open("\(place.root)/a", .create)
-        try file.write([9, 9], at: 0)
-        let bytes = (0..<2 * count).map { UInt8(truncatingIfNeeded: $0) }
-        try bytes.withUnsafeBytes { raw in
-            let parts = (0..<count).reversed().map { raw[(2 * $0)..<(2 * $0 + $0 % 3)] }
-            try file.write(parts: parts.map { UnsafeRawBufferPointer(rebasing: $0) }, at: 2)
-            #expect(try place.read("a") == [9, 9] + parts.joined())
-        }
-    }
-
     @Test("A read from the cache fills all its parts, or fails", arguments: Kind.allCases)
     func cachedRead(_ kind: Kind) throws {
         let place = try Place(kind)

@@ -189,8 +189,6 @@ package protocol File: AnyObject, Sendable {
     func map() throws(DiskError) -> MappedBytes
     /// Writes all of `source` at `offset`.
     func write(_ source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError)
-    /// Writes `parts` one behind the other, from `offset` on.
-    func write(parts: [UnsafeRawBufferPointer], at offset: UInt64) throws(DiskError)
     /// Makes all written bytes and the size durable (fdatasync). A failure is never retried: the
     /// caller must stop trusting the file.
     func sync() throws(DiskError)
@@ -227,13 +225,6 @@ extension File {
     package func readIfCached(
         into parts: [UnsafeMutableRawBufferPointer], at offset: UInt64
     ) -> Bool { false }
-
-    /// Joins the parts for one write.
-    package func write(parts: [UnsafeRawBufferPointer], at offset: UInt64) throws(DiskError) {
-        var bytes: [UInt8] = []
-        for part in parts { bytes.append(contentsOf: part) }
-        try write(bytes, at: offset)
-    }
 
     /// A file in memory has no holes.
     package func allocatedBytes() throws(DiskError) -> UInt64 { try size() }

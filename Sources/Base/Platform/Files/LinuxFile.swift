@@ -8,9 +8,6 @@ import Synchronization
 /// a close could read another file. Therefore users are counted: bit 0 of `users` says "closing",
 /// the bits above it count calls under way, and whoever leaves last closes the number.
 final class LinuxFile: File {
-    /// This is `IOV_MAX`.
-    private static let vectorsMax: Int = 1_024
-
     let path: String
     private let descriptor: Int32
     private let users = Atomic<UInt64>(0)
@@ -101,25 +98,6 @@ final class LinuxFile: File {
             }
             if count == 0 { throw DiskError(.inputOutput, "pwrite", path) }
             done += count
-        }
-    }
-
-    func write(parts: [UnsafeRawBufferPointer], at offset: UInt64) throws(DiskError) {
-        try enter("pwritev")
-        defer { leave() }
-        let vectors = parts.prefix(Self.vectorsMax).map {
-            iovec(iov_base: UnsafeMutableRawPointer(mutating: $0.baseAddress), iov_len: $0.count)
-        }
-        let position = try Self.position(offset, 0, "pwritev", path)
-        let written = try LinuxCall.retrying("pwritev", path) {
-            pwritev(descriptor, vectors, Int32(vectors.count), position)
-        }
-        // What the call has left is written part by part, which also brings its error to light.
-        var start = 0
-        for part in parts {
-            let rest = UnsafeRawBufferPointer(rebasing: part.dropFirst(max(0, written - start)))
-            start += part.count
-            if !rest.isEmpty { try write(rest, at: offset + UInt64(start - rest.count)) }
         }
     }
 
