@@ -198,12 +198,16 @@ package final class BlobStore: Sendable {
     /// sync. The next ``BlobWriter/finish(as:)`` of any short blob then syncs for all that are
     /// staged. A staged blob may come into the store even if it is abandoned. If the write fails,
     /// none of them is staged.
-    package func stage(_ uploads: [(writer: BlobWriter, hash: BlobHash)]) throws(BlobError) {
+    ///
+    /// - Parameter mayBypassCache: a large batch need not stay in the page cache.
+    package func stage(
+        _ uploads: [(writer: BlobWriter, hash: BlobHash)], mayBypassCache: Bool = false
+    ) throws(BlobError) {
         let short = uploads.compactMap { writer, hash in
             writer.takeShortBlob().map { (writer: writer, blob: ShortBlob(hash: hash, bytes: $0)) }
         }
         if short.isEmpty { return }
-        let locations = try write(short.map(\.blob))
+        let locations = try write(short.map(\.blob), mayBypassCache: mayBypassCache)
         for (upload, location) in zip(short, locations) { upload.writer.note(stagedAt: location) }
     }
 
@@ -226,7 +230,9 @@ package final class BlobStore: Sendable {
     }
 
     /// Appends blobs to the shared volume, except those that are here already and do not move.
-    func write(_ blobs: [ShortBlob]) throws(BlobError) -> [BlobLocation] {
+    func write(
+        _ blobs: [ShortBlob], mayBypassCache: Bool = false
+    ) throws(BlobError) -> [BlobLocation] {
         while true {
             let locations = try appending.withLock { (batch) throws(BlobError) -> [BlobLocation]? in
                 let (known, volume) = try state.withLock { (state) throws(BlobError) in
@@ -238,7 +244,7 @@ package final class BlobStore: Sendable {
                 var appended: ArraySlice<BlobLocation> = []
                 if !new.isEmpty {
                     guard let volume, hasRoom(volume) else { return nil }
-                    appended = try append(new, to: volume, through: &batch)[...]
+                    appended = try append(new, to: volume, through: &batch, mayBypassCache)[...]
                 }
                 return known.map { $0 ?? appended.removeFirst() }
             }
@@ -254,9 +260,10 @@ package final class BlobStore: Sendable {
 
     /// Writes records at the end of the shared volume. `appending` is held.
     private func append(
-        _ blobs: [ShortBlob], to volume: Volume, through batch: inout RecordBatch
+        _ blobs: [ShortBlob], to volume: Volume, through batch: inout RecordBatch,
+        _ mayBypassCache: Bool
     ) throws(BlobError) -> [BlobLocation] {
-        let locations = batch.fill(with: blobs, for: volume)
+        let locations = batch.fill(with: blobs, for: volume, mayBypassCache: mayBypassCache)
         do throws(DiskError) {
             try batch.write(to: volume.file)
         } catch {

@@ -82,7 +82,8 @@ final class Upload: UploadPort {
             succeeds(ending) { try $0.complete(with: ending.last) }
         }
         do {
-            try UploadSink.stage(staged.map { ($0.upload.sink, $1) }, in: writer.blobs)
+            try UploadSink.stage(
+                staged.map { ($0.upload.sink, $1) }, in: writer.blobs, hasPeers: writer.hasPeers)
         } catch {
             let failure = writer.blobFailure(error)
             for (ending, _) in staged { ending.answer(.failure(failure)) }
