@@ -27,10 +27,10 @@ struct RecordBatch {
         bytes.removeAll(keepingCapacity: true)
         isUncached = mayBypassCache && count >= Self.uncachedBytesMin
         // The array must not grow later, since that would move it.
-        bytes.reserveCapacity(count + DirectWrite.blockBytes)
+        bytes.reserveCapacity(count + 2 * DirectWrite.blockBytes)
         lead = bytes.withUnsafeBytes { DirectWrite.lead(from: $0.baseAddress, for: volume.end) }
         bytes += repeatElement(0, count: lead)
-        return blobs.map { blob in
+        let locations = blobs.map { blob in
             let (offset, length) = (end, UInt64(blob.bytes.count))
             let header = BlobRecordHeader(
                 kind: .blob, length: length, mark: volume.durableEnd, hash: blob.hash)
@@ -39,6 +39,17 @@ struct RecordBatch {
             let padding = Int(offset + BlobFormat.recordBytes(length) - end)
             bytes += repeatElement(0, count: padding)
             return BlobLocation(volume: volume.id, offset: offset, length: length)
+        }
+        if isUncached { fillBlock(of: volume) }
+        return locations
+    }
+
+    /// A partial block would take a write of its own, in this batch and again in the next. Zeros
+    /// cannot fill it, since a scan would take them for damage. Mark records are valid anywhere.
+    private mutating func fillBlock(of volume: BlobStore.Volume) {
+        let mark = BlobRecordHeader(kind: .mark, length: 0, mark: volume.durableEnd, hash: .none)
+        while DirectWrite.gap(after: end) > 0 {
+            bytes += mark.encode(salt: volume.salt, offset: end)
         }
     }
 

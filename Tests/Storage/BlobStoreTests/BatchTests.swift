@@ -28,6 +28,21 @@ struct BatchTests {
         #expect(has([1, 2, 3], count: 70_000, in: try BlobWorld.open(disk)))
     }
 
+    @Test("end with a block if they are large, and small ones waste no space")
+    func padding() throws {
+        let store = try BlobWorld.open(disk)
+        let path = store.files.path(1)
+        try BlobWorld.put(store, together: [1, 2], count: 56)
+        #expect(disk.contents(path)?.count == 3 * 128)
+        try BlobWorld.put(store, together: [3, 4], count: 70_000)
+        #expect(disk.contents(path)?.count == 35 * 4_096)
+        try store.mark()
+        let last = try #require(store.location(BlobWorld.hash(4)))
+        let scan = try #require(try store.files.scan(1))
+        #expect(scan.blobs.count == 4 && scan.end == scan.size && scan.corruption.isEmpty)
+        #expect(scan.mark >= last.offset + BlobFormat.recordBytes(last.length))
+    }
+
     /// Whether each page of a file is in the page cache.
     private func residence(of file: any File) throws -> [Bool] {
         let mapped = try file.map()
