@@ -4,10 +4,12 @@ import ChatMedia
 import ChatModel
 import NodeCore
 import Platform
+import Routing
 import Secrets
 import Session
 import Simulation
 import Testing
+import WireProtocol
 
 @testable import ChatNode
 @testable import NodeFeatures
@@ -62,6 +64,29 @@ import Testing
             #expect(try world.node?.blobs.bytes(BlobName.file(view.blob).hash) == bytes)
         }
         #expect(world.node?.blobs.count == 4)
+        world.stop()
+    }
+
+    @Test("A single node begins one without a lane, but not for a device that is signed out")
+    func beginsInline() throws {
+        let (world, ann, _) = try SimulatedNode.withAnnAndBob(seed: 76)
+        let (node, token) = (try #require(world.node), try #require(world.token(for: ann)))
+        let request = UploadRequest(type: "text/plain", size: 1, contentHash: nil)
+        let refusals = Box<[ServiceError?]>([])
+        func begin() {
+            node.ports.uploads.beginUpload(request, token: token) { result in
+                refusals.change { $0.append(result.error) }
+            }
+        }
+        begin()
+        #expect(refusals.value == [nil])
+        let signedOut = world.call {
+            $0.routes.call(SignInCalls.deleteDevice, ann.device, by: ann, answer: $1)
+        }
+        _ = try #require(signedOut).get()
+        begin()
+        world.run { refusals.value.count == 2 }
+        #expect(refusals.value == [nil, .signedOut])
         world.stop()
     }
 

@@ -4,7 +4,8 @@ package import ChatModel
 package protocol UploadsPort: Sendable {
     func beginUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>)
-    /// The same for whoever has this token, which saves a turn on the read lanes.
+    /// The same for whoever has this token, which saves a turn on the read lanes. A single node
+    /// needs none if the rows are in memory, and then answers inline.
     func beginUpload(
         _ request: UploadRequest, token: String, answer: @escaping Answer<any UploadPort>)
     func createUpload(

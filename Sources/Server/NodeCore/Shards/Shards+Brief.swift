@@ -23,18 +23,24 @@ extension Shards {
         _ body: @escaping @Sendable (Queries) throws -> Found,
         then next: @escaping @Sendable (Found) -> Void
     ) {
-        let asker = Asker.user(identity.user)
-        func attempt() -> Found? {
-            attemptBriefly(for: asker) { queries in
-                try requireSignedIn(identity, queries)
-                return try body(queries)
-            }
+        let freshness = fresh(scope, for: identity)
+        readBriefly(freshness, for: .user(identity.user), unlessRefused(answer, next)) {
+            [self] queries in
+            try requireSignedIn(identity, queries)
+            return try body(queries)
         }
+    }
+
+    /// The same for ``read(_:for:_:_:)``: a success may be answered inline.
+    package func readBriefly<Value>(
+        _ freshness: Freshness, for asker: Asker, _ answer: @escaping Answer<Value>,
+        _ body: @escaping @Sendable (Queries) throws -> Value
+    ) {
         if isAlone, !isStopping, work.refusal(of: asker) == nil,
-            let found = work.measure(asker, attempt)
+            let found = work.measure(asker, { attemptBriefly(for: asker, body) })
         {
-            return next(found)
+            return answer(.success(found))
         }
-        read(scope, by: identity, orRefuse: answer, body, then: next)
+        read(freshness, for: asker, answer, body)
     }
 }

@@ -172,13 +172,19 @@ package final class SignIns: Authenticator, Feature {
         authenticate(.token(token), reading: .slots([]), isForSetUp: true, answer: answer)
     }
 
+    /// The same for a thread that must not wait. A single node may answer inline.
+    func authenticateBriefly(token: String, answer: @escaping Answer<Identity>) {
+        authenticate(
+            .token(token), reading: .slots([]), isForSetUp: false, isBrief: true, answer: answer)
+    }
+
     /// Whether the asker's account has an operator's rights.
     package func isOperator(_ identity: Identity, answer: @escaping Answer<Bool>) {
         shards.read(.all, by: identity, answer) { try $0.account(identity.user).isOperator }
     }
 
     private func authenticate(
-        _ proof: AuthProof, reading scope: ReadScope?, isForSetUp: Bool,
+        _ proof: AuthProof, reading scope: ReadScope?, isForSetUp: Bool, isBrief: Bool = false,
         answer: @escaping Answer<Identity>
     ) {
         // With an outdated key, a node would take tokens that have ended and refuse new ones.
@@ -200,7 +206,9 @@ package final class SignIns: Authenticator, Feature {
             guard let identity, identity.key == key.generation else {
                 return shards.refuse(answer, Self.notGood)
             }
-            check(identity, device, reading: scope, isForSetUp: isForSetUp, answer: answer)
+            check(
+                identity, device, reading: scope, isForSetUp: isForSetUp, isBrief: isBrief,
+                answer: answer)
         }
     }
 
@@ -215,7 +223,7 @@ package final class SignIns: Authenticator, Feature {
     /// Only the rows can tell whether a claim holds.
     private func check(
         _ identity: Identity, _ proof: DeviceProof, reading scope: ReadScope?, isForSetUp: Bool,
-        answer: @escaping Answer<Identity>
+        isBrief: Bool, answer: @escaping Answer<Identity>
     ) {
         let nowMs = shards.wallMs
         // A device that was signed out on any node is out on all of them at once.
@@ -226,7 +234,13 @@ package final class SignIns: Authenticator, Feature {
             case .all: .all
             }
         let asker = identity.isProgram ? Asker.unproven : .device(identity.device)
-        shards.read(freshness, for: asker, answer) { [self] queries in
+        let checked: Answer<Bool> = unlessRefused(answer) { [self] isNews in
+            if isNews { noteUse(of: identity) }
+            var identity = identity
+            identity.confirmed = scope
+            answer(.success(identity))
+        }
+        let query: @Sendable (Queries) throws -> Bool = { queries in
             let isNews = try queries.isUseNews(identity.user, identity.device, nowMs: nowMs)
             if identity.isProgram,
                 try isNews == nil || queries.programs.botSettings(identity.user) == nil
@@ -250,11 +264,10 @@ package final class SignIns: Authenticator, Feature {
                 let refusal = ServiceError.secondFactorIsRequired
                 throw scope == nil ? refusal.with(code: .unauthenticated) : refusal
             }
-            if isNews { noteUse(of: identity) }
-            var identity = identity
-            identity.confirmed = scope
-            return identity
+            return isNews
         }
+        guard isBrief else { return shards.read(freshness, for: asker, checked, query) }
+        shards.readBriefly(freshness, for: asker, checked, query)
     }
 
     /// Notes that a device is in use, so that a user with too many devices loses the one that was

@@ -34,15 +34,15 @@ package final class Uploads: UploadsPort {
         begin(request, by: identity, mayBeGuest: true, answer: answer)
     }
 
-    /// The same with a token. The job that has checked the token also reads the account.
+    /// The same with a token. The thread that has checked the token also reads the account.
     func beginUpload(
         _ request: UploadRequest, token: String, answer: @escaping Answer<any UploadPort>
     ) {
         let signedIn: Answer<Identity> = unlessRefused(answer) { [self] identity in
-            let isGuest = shards.attempt { try $0.account(identity.user).isGuest }
-            begin(request, by: identity, mayBeGuest: isGuest != .success(false), answer: answer)
+            let isGuest = shards.attemptBriefly { try $0.account(identity.user).isGuest }
+            begin(request, by: identity, mayBeGuest: isGuest != false, answer: answer)
         }
-        signIns.authenticate(.token(token), reading: .slots([]), answer: signedIn)
+        signIns.authenticateBriefly(token: token, answer: signedIn)
     }
 
     private func begin(
