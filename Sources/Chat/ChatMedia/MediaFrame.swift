@@ -1,6 +1,7 @@
 package import BlobStore
 import Bytes
 package import ChatModel
+import ShardStore
 
 /// What nodes say to each other about files, on their bulk channels. Any frame may be lost or come
 /// twice.
@@ -43,29 +44,29 @@ package enum MediaFrame: Equatable, Sendable {
         var writer = ByteWriter(capacity: 128)
         switch self {
         case .ask(let number, let names, let range):
-            writer.write(UInt8(32))
+            writer.write(frame: .fileAsk)
             writer.write(fixed: number)
             writer.write(varint: range.lowerBound)
             writer.write(varint: range.upperBound - range.lowerBound)
             writer.write(varint: UInt64(names.count))
             for name in names { writer.write(raw: name.bytes) }
         case .piece(let number, let bytes):
-            writer.write(UInt8(33))
+            writer.write(frame: .filePiece)
             writer.write(fixed: number)
             writer.write(flag: bytes != nil)
             bytes?.withUnsafeBytes { writer.write(raw: $0) }
-        case .offer(let record): writer.write(kind: 34, record)
-        case .reply(let blob, let reply): writer.write(kind: 35, blob, reply)
-        case .report(let report): writer.write(kind: 36, report)
-        case .verify: writer.write(kind: 37)
-        case .stock(let report): writer.write(kind: 39, report)
+        case .offer(let record): writer.write(frame: .fileOffer, with: record)
+        case .reply(let blob, let reply): writer.write(frame: .fileReply, with: blob, reply)
+        case .report(let report): writer.write(frame: .fileReport, with: report)
+        case .verify: writer.write(frame: .fileVerify)
+        case .stock(let report): writer.write(frame: .fileStock, with: report)
         case .inquiry(let number, let epoch, let records):
-            writer.write(UInt8(40))
+            writer.write(frame: .fileInquiry)
             writer.write(fixed: number)
             writer.write(varint: epoch)
             records.write(to: &writer)
         case .confirmation(let number, let epoch, let blobs):
-            writer.write(UInt8(41))
+            writer.write(frame: .fileConfirmation)
             writer.write(fixed: number)
             writer.write(varint: epoch)
             writer.write(ids: blobs)
@@ -76,22 +77,22 @@ package enum MediaFrame: Equatable, Sendable {
     /// The frame of bytes from another node; throws ``DecodeError``.
     package static func decode(_ bytes: [UInt8]) throws -> MediaFrame {
         try ByteReader.readAll(bytes) { reader in
-            switch try reader.readByte() {
-            case 32: try readAsk(&reader)
-            case 33:
+            switch PeerFrameKind(rawValue: try reader.readByte()) {
+            case .fileAsk: try readAsk(&reader)
+            case .filePiece:
                 .piece(
                     number: try reader.readFixed(),
                     try reader.readFlag() ? [UInt8](try reader.readRaw(reader.remaining)) : nil)
-            case 34: try reader.read(Self.offer)
-            case 35: .reply(try reader.readID(), try reader.readCase())
-            case 36: .report(try MediaReport(from: &reader))
-            case 37: .verify
-            case 39: .stock(try StockReport(from: &reader))
-            case 40:
+            case .fileOffer: try reader.read(Self.offer)
+            case .fileReply: .reply(try reader.readID(), try reader.readCase())
+            case .fileReport: .report(try MediaReport(from: &reader))
+            case .fileVerify: .verify
+            case .fileStock: .stock(try StockReport(from: &reader))
+            case .fileInquiry:
                 .inquiry(
                     number: try reader.readFixed(), epoch: try reader.readCounter(),
                     try reader.readList(max: filesMax))
-            case 41:
+            case .fileConfirmation:
                 .confirmation(
                     number: try reader.readFixed(), epoch: try reader.readCounter(),
                     try reader.readIDs())

@@ -111,7 +111,7 @@ package final class MediaKeeper: Sendable {
             [weak self] frames in
             for (frame, node) in frames { self?.take(frame, from: node) }
         }
-        site.cluster.attachBulk { frames.put(($0, $1)) }
+        site.cluster.register(.media) { frames.put(($0, $1)) }
         seenChanges.store(site.cluster.holding.changes, ordering: .relaxed)
         if !site.cluster.isAlone { tellPeers(last: nil, quietTurns: 0) }
         site.upkeep.submit { [self] in

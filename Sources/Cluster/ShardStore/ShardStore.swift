@@ -32,8 +32,6 @@ package final class ShardStore: Sendable {
         package var led: @Sendable (ShardID, Bool) -> Void = { _, _ in }
         /// The channel to a node has opened or closed; frames on an earlier one may be lost.
         package var channel: @Sendable (NodeNumber) -> Void = { _ in }
-        /// A frame of the service on another node.
-        package var frame: @Sendable (NodeNumber, [UInt8]) -> Void = { _, _ in }
         /// Another node goes by this map.
         package var map: @Sendable (ClusterMap) -> Void = { _ in }
         /// No shard has a replica on this node, which leaves, any more.

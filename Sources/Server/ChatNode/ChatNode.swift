@@ -134,9 +134,10 @@ package final class ChatNode: Sendable {
         storage.indexer.start()
         participation.readMap()
         settings.read()
+        parts.peerFrames.register()
         try store.start(
             parts.machine, firstExport: seams.random.word() >> 8, timer: lanes.timer,
-            events: events(parts.peerFrames, parts.switchboard.presence))
+            events: events(parts.switchboard.presence))
         parts.switchboard.readKey()
         media.start(scrubBytesPerSecond: UInt64(configuration.scrubBytesPerSecond))
         startJobs(parts)
@@ -145,7 +146,7 @@ package final class ChatNode: Sendable {
 
     // MARK: Starting
 
-    private func events(_ frames: PeerFrames, _ presence: PresenceStore) -> ShardStore.Events {
+    private func events(_ presence: PresenceStore) -> ShardStore.Events {
         var events = ShardStore.Events()
         events.notice = hooks.incident
         events.damage = hooks.damage
@@ -156,7 +157,6 @@ package final class ChatNode: Sendable {
             }
             pushes.noteLeadership()
         }
-        events.frame = { node, frame in frames.handle(frame, from: node) }
         events.channel = { [live = shards.live, flow] node in
             live.runCompletion {
                 presence.noteChannel(to: node)

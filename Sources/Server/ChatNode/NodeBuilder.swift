@@ -194,8 +194,7 @@ final class NodeBuilder {
         shards: shards, store: store, soleVoter: storage.opening.soleVoter, meters: meters)
     lazy var peerFrames = PeerFrames(
         cluster: store.cluster, formation: storage.formation, live: live, work: work,
-        rollCall: shards.rollCall, notice: notice
-    )
+        rollCall: shards.rollCall)
     lazy var upkeep = StorageUpkeep(
         shards: shards, store: store, blobs: storage.blobs, disk: storage.disk, lanes: lanes,
         configuration: configuration, fail: storage.opening.fail)

@@ -22,7 +22,7 @@ private enum AnyFrame: Equatable {
     }
 
     static func decode(_ bytes: [UInt8]) throws -> AnyFrame {
-        PeerFrame.isOwn(bytes)
+        PeerFrameKind(of: bytes)?.route.owner == .store
             ? .store(try PeerFrame.decode(bytes)) : .node(try NodeFrame.decode(bytes))
     }
 }
@@ -30,6 +30,13 @@ private enum AnyFrame: Equatable {
 /// What nodes say to each other.
 @Suite("PeerFrame")
 struct PeerFrameTests {
+    @Test("Kinds from 32 on take the bulk connection, as in every release")
+    func channels() {
+        for kind in PeerFrameKind.allCases {
+            #expect((kind.route.channel == .bulk) == (kind.rawValue >= 32), "\(kind)")
+        }
+    }
+
     private static let formation = Formation(
         cluster: (0x10...0x1F).map { $0 }, epoch: 1, key: (0...31).map { $0 },
         founders: [.init(number: 1, incarnation: 0x11), .init(number: 300, incarnation: 1 << 63)])

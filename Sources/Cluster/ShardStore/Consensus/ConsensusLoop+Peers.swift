@@ -40,12 +40,12 @@ extension ConsensusLoop {
 
     private func handleFrame(_ bytes: [UInt8], from hello: PeerHello) -> (GroupID, CommandGroup)? {
         let node = hello.node
-        guard PeerFrame.isOwn(bytes) else {
-            events.frame(node, bytes)
-            return nil
-        }
         let frame: PeerFrame
         do {
+            if let owner = PeerFrameKind(of: bytes)?.route.owner, owner != .store {
+                try cluster.deliver(bytes, from: node, to: owner)
+                return nil
+            }
             frame = try PeerFrame.decode(bytes)
         } catch {
             events.notice("node \(node) sent a frame that cannot be read: \(error)")
@@ -78,7 +78,7 @@ extension ConsensusLoop {
         guard cluster.isConnected(node) else { return }
         if outgoing[node] == nil {
             var writer = ByteWriter(capacity: 256)
-            writer.write(PeerFrame.raftKind)
+            writer.write(frame: .raft)
             outgoing[node] = writer
         }
         encoder.append(item.group, item.message, to: &outgoing[node, default: ByteWriter()])

@@ -389,9 +389,18 @@ package final class ClusterLinks: Sendable {
         try port?.attach(PeerPort.Consumer(hello: own, take: take), peers: addresses(under: map))
     }
 
-    /// From now on `take` gets the bulk frames of other nodes; it must return at once.
-    package func attachBulk(_ take: @escaping @Sendable ([UInt8], _ from: NodeNumber) -> Void) {
-        port?.attachBulk(take)
+    /// Until the store stops, `handler` gets an owner's frames, on the lane that their
+    /// ``PeerFrameKind`` names. It must return at once, and throws if it cannot read a frame.
+    package func register(
+        _ owner: PeerFrameKind.Owner,
+        handler: @escaping @Sendable ([UInt8], _ from: NodeNumber) throws -> Void
+    ) {
+        port?.register(owner, PeerPort.Handler(handle: handler))
+    }
+
+    /// Gives a frame to its owner. It is dropped if none has registered.
+    func deliver(_ frame: [UInt8], from node: NodeNumber, to owner: PeerFrameKind.Owner) throws {
+        try port?.handler(of: owner)?.handle(frame, node)
     }
 
     func detach() { port?.detach() }

@@ -3,8 +3,7 @@ import ClusterModel
 import RaftCore
 import Replication
 
-/// The frames between the stores of two nodes. Kinds that are not here belong to the service; the
-/// store passes them on unread.
+/// The frames between the stores of two nodes. ``PeerFrameKind`` also lists those of the service.
 ///
 /// Nodes trust each other: the transport has checked who they are.
 ///
@@ -23,14 +22,6 @@ enum PeerFrame: Equatable, Sendable {
     /// The sender's map of the cluster, for one that goes by an older one.
     case map(ClusterMap)
     case holdings(HoldingReport)
-
-    /// True for frames of the store.
-    static func isOwn(_ bytes: [UInt8]) -> Bool {
-        switch bytes.first ?? 0 {
-        case 3...8, 10, 13...15, 20, chunkKind: true
-        default: false
-        }
-    }
 
     /// Commands of one shard that a node sends to the shard's leader.
     struct ForwardedBatch: Equatable, Sendable {

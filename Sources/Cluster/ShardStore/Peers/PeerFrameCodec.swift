@@ -5,32 +5,27 @@ import Replication
 
 /// The bytes of ``PeerFrame``; every byte from outside is suspected.
 extension PeerFrame {
-    /// Bytes of this kind's frame up to its messages.
-    static let raftKind: UInt8 = 3
-    /// Kinds this high travel on the bulk connection, where they delay no heartbeat.
-    static let chunkKind: UInt8 = 38
-
     func encoded() -> [UInt8] {
         var writer = ByteWriter(capacity: 64)
         switch self {
         case .raft(let messages):
-            writer.write(Self.raftKind)
+            writer.write(frame: .raft)
             var encoder = RaftMessageEncoder()
             for item in messages { encoder.append(item.group, item.message, to: &writer) }
         case .propose(let batch):
-            writer.write(UInt8(4))
+            writer.write(frame: .propose)
             for field in [batch.request, batch.window, UInt64(batch.shard), batch.epoch] {
                 writer.write(varint: field)
             }
             batch.commands.write(to: &writer)
         case .proposed(let request, let outcome): Self.write(request, outcome, &writer)
         case .readAsk(let request, let shards):
-            writer.write(UInt8(6))
+            writer.write(frame: .readAsk)
             writer.write(varint: request)
             writer.write(varint: UInt64(shards.count))
             for shard in shards { writer.write(varint: UInt64(shard)) }
         case .readAnswer(let request, let answers):
-            writer.write(UInt8(7))
+            writer.write(frame: .readAnswer)
             writer.write(varint: request)
             writer.write(varint: UInt64(answers.count))
             for answer in answers {
@@ -38,7 +33,7 @@ extension PeerFrame {
                 writer.write(varint: answer.index.map { $0 + 1 } ?? 0)
             }
         case .snapshotAsk(let cursor):
-            writer.write(UInt8(8))
+            writer.write(frame: .snapshotAsk)
             writer.write(varint: UInt64(cursor.shard))
             writer.write(varint: cursor.export)
             writer.write(cursor.keyspace)
@@ -46,11 +41,11 @@ extension PeerFrame {
             writer.write(prefixed: cursor.lastKey)
         case .snapshotChunk(let chunk): Self.write(chunk, &writer)
         case .snapshotRefused(let shard, let export):
-            writer.write(UInt8(10))
+            writer.write(frame: .snapshotRefused)
             writer.write(varint: UInt64(shard))
             writer.write(varint: export)
         case .gossip(let gossip):
-            writer.write(UInt8(13))
+            writer.write(frame: .gossip)
             writer.write(varint: UInt64((max(0, min(1, gossip.load)) * 1_000_000).rounded()))
             writer.write(flag: gossip.isReady)
             writer.write(varint: UInt64(gossip.groupsLed))
@@ -59,11 +54,11 @@ extension PeerFrame {
             gossip.health.write(to: &writer)
             writer.write(gossip.backupDuty.rawValue)
         case .holdings(let report):
-            writer.write(UInt8(20))
+            writer.write(frame: .holdings)
             report.write(to: &writer)
         case .stateMarks(let marks): Self.write(marks, &writer)
         case .map(let map):
-            writer.write(UInt8(15))
+            writer.write(frame: .map)
             map.write(to: &writer)
         }
         return writer.bytes
@@ -72,7 +67,7 @@ extension PeerFrame {
     private static func write(
         _ request: UInt64, _ outcome: ForwardOutcome, _ writer: inout ByteWriter
     ) {
-        writer.write(UInt8(5))
+        writer.write(frame: .proposed)
         writer.write(varint: request)
         switch outcome {
         case .accepted(let index, let term, let offset):
@@ -86,7 +81,7 @@ extension PeerFrame {
     }
 
     private static func write(_ marks: [StateMarks.Mark], _ writer: inout ByteWriter) {
-        writer.write(UInt8(14))
+        writer.write(frame: .stateMarks)
         writer.write(varint: UInt64(marks.count))
         for mark in marks {
             writer.write(varint: UInt64(mark.shard))
@@ -96,7 +91,7 @@ extension PeerFrame {
     }
 
     private static func write(_ chunk: SnapshotChunk, _ writer: inout ByteWriter) {
-        writer.write(chunkKind)
+        writer.write(frame: .snapshotChunk)
         for field in [UInt64(chunk.shard), chunk.export, chunk.index, chunk.term] {
             writer.write(varint: field)
         }
@@ -115,32 +110,32 @@ extension PeerFrame {
     /// The frame of bytes from another node; throws ``DecodeError``.
     static func decode(_ bytes: [UInt8]) throws -> PeerFrame {
         try ByteReader.readAll(bytes) { reader in
-            switch try reader.readByte() {
-            case raftKind:
+            switch PeerFrameKind(rawValue: try reader.readByte()) {
+            case .raft:
                 .raft(
                     try RaftMessageFormat.decode(&reader).map {
                         GroupMessage(group: $0.group, message: $0.message)
                     })
-            case 4: .propose(try readBatch(&reader))
-            case 5: .proposed(request: try reader.readVarint(), try readOutcome(&reader))
-            case 6:
+            case .propose: .propose(try readBatch(&reader))
+            case .proposed: .proposed(request: try reader.readVarint(), try readOutcome(&reader))
+            case .readAsk:
                 .readAsk(request: try reader.readVarint(), shards: try readList(&reader, readShard))
-            case 7:
+            case .readAnswer:
                 .readAnswer(request: try reader.readVarint(), try readList(&reader, readOneAnswer))
-            case 8:
+            case .snapshotAsk:
                 .snapshotAsk(
                     SnapshotCursor(
                         shard: try readShard(&reader), export: try reader.readVarint(),
                         keyspace: try reader.readByte(), range: try reader.readByte(),
                         lastKey: try reader.readPrefixedBytes()))
-            case chunkKind: .snapshotChunk(try readChunk(&reader))
-            case 10:
+            case .snapshotChunk: .snapshotChunk(try readChunk(&reader))
+            case .snapshotRefused:
                 .snapshotRefused(
                     shard: try readShard(&reader), export: try reader.readVarint())
-            case 13: .gossip(try readGossip(&reader))
-            case 14: .stateMarks(try readList(&reader, itemBytesMin: 10, readMark))
-            case 20: .holdings(try HoldingReport(from: &reader))
-            case 15: .map(try ClusterMap(from: &reader))
+            case .gossip: .gossip(try readGossip(&reader))
+            case .stateMarks: .stateMarks(try readList(&reader, itemBytesMin: 10, readMark))
+            case .holdings: .holdings(try HoldingReport(from: &reader))
+            case .map: .map(try ClusterMap(from: &reader))
             default: throw DecodeError.invalid(offset: 0, what: "kind of peer frame")
             }
         }

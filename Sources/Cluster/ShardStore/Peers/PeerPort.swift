@@ -16,17 +16,19 @@ package final class PeerPort: Sendable {
         }
     }
 
+    /// A closure in a struct: a collection of bare closures wraps each anew at every access.
+    struct Handler: Sendable {
+        let handle: @Sendable ([UInt8], _ from: NodeNumber) throws -> Void
+    }
+
     private struct State {
         var consumer: Consumer?
-        var takeBulk: (@Sendable ([UInt8], _ from: NodeNumber) -> Void)?
+        var handlers: [PeerFrameKind.Owner: Handler] = [:]
         /// Who this node last said it is.
         var hello: PeerHello?
         var connected: [PeerHello] = []
         var isStarted = false
     }
-
-    /// Frames whose first byte is this or more are bulk frames.
-    private static let firstBulkKind: UInt8 = 32
 
     private let transport: any PeerTransport
     private let state = Mutex(State())
@@ -54,14 +56,17 @@ package final class PeerPort: Sendable {
         for hello in connected { consumer.take(.connected(hello)) }
     }
 
-    /// From now on `take` gets the bulk frames, on the transport's threads.
-    func attachBulk(_ take: @escaping @Sendable ([UInt8], _ from: NodeNumber) -> Void) {
-        state.withLock { $0.takeBulk = take }
+    func register(_ owner: PeerFrameKind.Owner, _ handler: Handler) {
+        state.withLock { $0.handlers[owner] = handler }
+    }
+
+    func handler(of owner: PeerFrameKind.Owner) -> Handler? {
+        state.withLock { $0.handlers[owner] }
     }
 
     /// Nobody gets anything until they attach again.
     package func detach() {
-        state.withLock { ($0.consumer, $0.takeBulk) = (nil, nil) }
+        state.withLock { ($0.consumer, $0.handlers) = (nil, [:]) }
     }
 
     /// The nodes to keep channels to.
@@ -73,7 +78,7 @@ package final class PeerPort: Sendable {
     /// Goes by the keys in a peer's map, if the frame is one. A node that has no data yet needs
     /// this when the others have replaced their keys since it was admitted.
     package func takeFingerprints(from frame: [UInt8]) {
-        guard PeerFrame.isOwn(frame), case .map(let map)? = try? PeerFrame.decode(frame) else {
+        guard PeerFrameKind(of: frame) == .map, case .map(let map)? = try? PeerFrame.decode(frame) else {
             return
         }
         setFingerprints(of: map.nodes)
@@ -88,10 +93,9 @@ package final class PeerPort: Sendable {
 
     /// Queues a frame on the channel for its kind; false when it is lost for certain.
     package func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
-        Self.isBulk(frame) ? transport.sendBulk(frame, to: node) : transport.send(frame, to: node)
+        PeerFrameKind(of: frame)?.route.channel == .bulk
+            ? transport.sendBulk(frame, to: node) : transport.send(frame, to: node)
     }
-
-    private static func isBulk(_ frame: [UInt8]) -> Bool { frame.first ?? 0 >= firstBulkKind }
 
     /// Closes all channels.
     package func stop() {
@@ -100,8 +104,11 @@ package final class PeerPort: Sendable {
     }
 
     private func take(_ event: PeerEvent) {
-        if case .frame(let peer, let frame) = event, Self.isBulk(frame), !PeerFrame.isOwn(frame) {
-            state.withLock { $0.takeBulk }?(frame, peer.node)
+        if case .frame(let peer, let frame) = event, let route = PeerFrameKind(of: frame)?.route,
+            route.lane == .transport
+        {
+            // Such an owner decodes behind its queue, and reports there what it cannot read.
+            try? handler(of: route.owner)?.handle(frame, peer.node)
             return
         }
         let consumer = state.withLock { state -> Consumer? in

@@ -5,7 +5,7 @@ import Replication
 import ShardStore
 
 /// The frames between two nodes that do not concern their stores: how a cluster forms, presence and
-/// typing. All other kinds are those of `PeerFrame`.
+/// typing.
 ///
 /// Layout: docs/formats/peer-frames.md.
 enum NodeFrame: Equatable, Sendable {
@@ -45,17 +45,19 @@ enum NodeFrame: Equatable, Sendable {
     func encoded() -> [UInt8] {
         var writer = ByteWriter(capacity: 64)
         switch self {
-        case .formationAsk: writer.write(UInt8(1))
+        case .formationAsk: writer.write(frame: .formationAsk)
         case .formation(let formation): Self.write(formation, &writer)
-        case .presence(let notes): writer.write(kind: 11, notes)
-        case .typing(let conversation, let user): writer.write(kind: 12, conversation, user)
-        case .leasesAsk: writer.write(kind: 16)
+        case .presence(let notes): writer.write(frame: .presence, with: notes)
+        case .typing(let conversation, let user):
+            writer.write(frame: .typing, with: conversation, user)
+        case .leasesAsk: writer.write(frame: .leasesAsk)
         case .leases(let ring, let notes):
-            writer.write(kind: 17)
+            writer.write(frame: .leases)
             writer.write(fixed: ring)
             notes.write(to: &writer)
-        case .subscribe(let request, let users): writer.write(kind: 18, request, users)
-        case .views(let request, let views): writer.write(kind: 19, request, views)
+        case .subscribe(let request, let users):
+            writer.write(frame: .subscribe, with: request, users)
+        case .views(let request, let views): writer.write(frame: .views, with: request, views)
         }
         return writer.bytes
     }
@@ -63,22 +65,22 @@ enum NodeFrame: Equatable, Sendable {
     /// The frame of bytes from another node; throws ``DecodeError``.
     static func decode(_ bytes: [UInt8]) throws -> NodeFrame {
         try ByteReader.readAll(bytes) { reader in
-            switch try reader.readByte() {
-            case 1: .formationAsk
-            case 2: .formation(try readFormation(&reader))
-            case 11: try reader.read(Self.presence)
-            case 12: try reader.read(Self.typing)
-            case 16: .leasesAsk
-            case 17: .leases(ring: try reader.readFixed(), try reader.read())
-            case 18: try reader.read(Self.subscribe)
-            case 19: try reader.read(Self.views)
+            switch PeerFrameKind(rawValue: try reader.readByte()) {
+            case .formationAsk: .formationAsk
+            case .formation: .formation(try readFormation(&reader))
+            case .presence: try reader.read(Self.presence)
+            case .typing: try reader.read(Self.typing)
+            case .leasesAsk: .leasesAsk
+            case .leases: .leases(ring: try reader.readFixed(), try reader.read())
+            case .subscribe: try reader.read(Self.subscribe)
+            case .views: try reader.read(Self.views)
             default: throw DecodeError.invalid(offset: 0, what: "kind of a node's frame")
             }
         }
     }
 
     private static func write(_ formation: Formation?, _ writer: inout ByteWriter) {
-        writer.write(UInt8(2))
+        writer.write(frame: .formation)
         writer.write(flag: formation != nil)
         guard let formation else { return }
         writer.write(raw: formation.cluster)

@@ -52,8 +52,6 @@ package struct NodeWork: Equatable, PortableRecord {
         }
     }
 
-    /// The first byte of its frame.
-    package static let frameKind: UInt8 = 23
     /// How long the meters remember.
     package static let windowMs: Milliseconds = 30_000
 
@@ -87,9 +85,9 @@ package struct NodeWork: Equatable, PortableRecord {
     package static var blank: Self { Self() }
 
     package mutating func code(_ coder: inout FieldCoder) throws(DecodeError) {
-        var kind = Self.frameKind
+        var kind = PeerFrameKind.work.rawValue
         try coder.field(&kind)
-        try coder.require(kind == Self.frameKind, "kind of a node's frame")
+        try coder.require(kind == PeerFrameKind.work.rawValue, "kind of a node's frame")
         try coder.figure(&busyRatio, max: 1)
         try coder.field(&shards)
         try coder.field(&vacant, as: .list(of: .shard))

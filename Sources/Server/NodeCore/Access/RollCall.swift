@@ -16,9 +16,6 @@ package final class RollCall: Sendable {
         let done: @Sendable () -> Void
     }
 
-    /// The first byte of its frames.
-    package static let frameKind: UInt8 = 24
-
     private let store: ShardStore
     private let timer: any Lane
     private let calls: Mutex<[UInt64: Call]> = Mutex([:])
@@ -71,7 +68,7 @@ package final class RollCall: Sendable {
 
     private static func frame(_ number: UInt64, isAnswer: Bool) -> [UInt8] {
         var writer = ByteWriter(capacity: 12)
-        writer.write(frameKind)
+        writer.write(frame: .rollCall)
         writer.write(flag: isAnswer)
         writer.write(varint: number)
         return writer.bytes

@@ -36,7 +36,7 @@ package protocol SourceNote: Portable {
 
 /// What a node says to a source.
 package enum NoteToSource: SourceNote {
-    package static let frameKind: UInt8 = 21
+    package static let frameKind: UInt8 = PeerFrameKind.toSource.rawValue
 
     /// Asks for a shard's events behind an entry.
     case subscribe(ShardID, after: LogIndex)
@@ -75,7 +75,7 @@ package enum NoteToSource: SourceNote {
 
 /// What a source says.
 package enum NoteFromSource: SourceNote {
-    package static let frameKind: UInt8 = 22
+    package static let frameKind: UInt8 = PeerFrameKind.fromSource.rawValue
 
     /// The shard's events follow. With `hasGap`, some of those that were asked for do not.
     case subscribed(ShardID, hasGap: Bool)

@@ -80,7 +80,7 @@ import Testing
         let (asker, answers) = (
             try #require(world.node(4)).store.cluster, Box<[UInt64: [BlobID]]>([:])
         )
-        asker.attachBulk { bytes, _ in
+        asker.register(.media) { bytes, _ in
             guard case .confirmation(_, let epoch, let blobs) = try? MediaFrame.decode(bytes) else {
                 return
             }
