@@ -79,7 +79,7 @@ package enum RaftMessageFormat {
 /// turn: their bytes are made once and copied.
 package struct RaftMessageEncoder {
     private var run: (group: GroupID, term: Term, first: LogIndex, count: Int)?
-    private var runBytes: [UInt8] = []
+    private var runWriter: ByteWriter = ByteWriter()
 
     /// An encoder without memory.
     package init() {}
@@ -104,7 +104,7 @@ package struct RaftMessageEncoder {
                 5, [previousIndex, previousTerm, commit, UInt64(entries.count)], &writer)
             if !entries.isEmpty {
                 encode(entries, group, message.term)
-                writer.write(raw: runBytes)
+                writer.write(raw: runWriter.bytes)
             }
         case .appendReply(let match): Self.write(6, [match], &writer)
         case .appendRejected(let previousIndex, let hintIndex, let hintTerm):
@@ -120,19 +120,22 @@ package struct RaftMessageEncoder {
     /// Forgets the bytes of the last run of entries: at the end of a turn.
     package mutating func forget() {
         run = nil
-        runBytes.removeAll(keepingCapacity: runBytes.capacity <= 1 << 20)
+        if runWriter.bytes.capacity > 1 << 20 { runWriter = ByteWriter() }
     }
 
     private mutating func encode(_ entries: [Entry], _ group: GroupID, _ term: Term) {
         let first = entries[0].index
         // Within one turn and term a leader's entries are what their indexes say.
         if let run, run == (group, term, first, entries.count) { return }
-        var writer = ByteWriter(capacity: entries.reduce(0) { $0 + $1.cost })
-        for entry in entries { RaftLogFormat.write(entry, to: &writer) }
-        runBytes = writer.bytes
+        let bytes = entries.reduce(0) { $0 + $1.cost }
+        if bytes > runWriter.bytes.capacity { runWriter = ByteWriter(capacity: bytes) }
+        runWriter.removeAll()
+        for entry in entries { RaftLogFormat.write(entry, to: &runWriter) }
         run = (group, term, first, entries.count)
     }
 
+    /// Inlined, so that the list of fields is not allocated.
+    @inline(__always)
     private static func write(_ kind: UInt8, _ fields: [UInt64], _ writer: inout ByteWriter) {
         writer.write(kind)
         for field in fields { writer.write(varint: field) }

@@ -6,7 +6,6 @@ package import RecordLog
 /// ``resume(lane:readLane:complete:)``, so the owner can still refuse to start.
 package struct RecoveredLog {
     let groups: [GroupRecovery.Group]
-    private let positions: [GroupID: Int]
     private let options: ReplicatorOptions
     private let writer: LogWriter
     private let start: LogStart
@@ -39,7 +38,6 @@ package struct RecoveredLog {
             })
         groups = try recovery.finish()
         extents = recovery.extents
-        self.positions = positions
         self.options = options
         self.writer = writer
     }
@@ -75,7 +73,7 @@ package struct RecoveredLog {
             options: options,
             replicas: groups.map { [options] in (id: $0.start.group, replica: $0.replica(options))
             },
-            positions: positions, extents: extents, writer: writer, lane: lane, readLane: readLane,
+            extents: extents, writer: writer, lane: lane, readLane: readLane,
             complete: complete)
     }
 }

@@ -87,7 +87,7 @@ extension Replicator {
         if isReleaseDue { addRelease(to: &job) }
         var bytes = 0
         var asked = 0
-        for position in dirty {
+        for position in unwritten {
             let room = options.turnBytesMax - bytes
             if room <= 0 { break }
             asked += 1
@@ -99,8 +99,9 @@ extension Replicator {
                     group: position, hardState: write.hardState, reset: write.reset,
                     entries: write.entries, ticket: write.ticket))
         }
-        // Who got nothing this time is first the next time.
-        if asked < dirty.count { dirty = Array(dirty[asked...] + dirty[..<asked]) }
+        // Groups that got no room are first the next time. One that got too little comes back
+        // with the completion of its write.
+        unwritten.removeFirst(asked)
         if !job.writes.isEmpty || job.releaseBefore != nil {
             isUnmarked = true
             quietTicks = 0

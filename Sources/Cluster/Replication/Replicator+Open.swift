@@ -42,7 +42,7 @@ extension Replicator {
         let group = GroupRecovery.Group(
             start: start, hardState: HardState(term: start.appliedTerm),
             log: LogView(baseIndex: start.appliedIndex, baseTerm: start.appliedTerm))
-        positions[start.group] = groups.count
+        positions.set(groups.count, for: start.group)
         addedGroups.append((groups.count, group.state))
         extents.addGroup()
         groups.append(

@@ -45,13 +45,15 @@ package final class Replicator: @unchecked Sendable {
     /// Limits.
     package let options: ReplicatorOptions
     var groups: [Group] = []
-    var positions: [GroupID: Int]
+    var positions: SortedMap<GroupID, Int> = SortedMap()
     /// Groups that the log lane has not heard of, by position.
     var addedGroups: [(group: Int, state: GroupState)] = []
     /// Groups whose replica is another than the turn under way writes for.
     var replacedGroups: [Int] = []
     /// Groups that have something to give, in the order in which they got it.
     var dirty: [Int] = []
+    /// Groups that have something for the log's next turn, in the same order.
+    var unwritten: [Int] = []
     /// Buffers of ``drain()``, kept for their room.
     private var turn: [Int] = []
     private var effects = Effects()
@@ -89,11 +91,10 @@ package final class Replicator: @unchecked Sendable {
 
     init(
         options: ReplicatorOptions, replicas: [(id: GroupID, replica: Replica)],
-        positions: [GroupID: Int], extents: LogExtents, writer: LogWriter, lane: any Lane,
+        extents: LogExtents, writer: LogWriter, lane: any Lane,
         readLane: any Lane, complete: @escaping @Sendable (LogCompletion) -> Void
     ) {
         self.options = options
-        self.positions = positions
         self.extents = extents
         self.writer = writer
         self.lane = lane
@@ -103,6 +104,7 @@ package final class Replicator: @unchecked Sendable {
             Group(id: $0.id, replica: $0.replica, releasable: $0.replica.log.baseIndex)
         }
         for position in groups.indices {
+            positions.set(position, for: groups[position].id)
             // Alone there is nobody to wait for.
             if groups[position].replica.isAlone { groups[position].replica.campaign() }
             touch(position)
@@ -110,7 +112,7 @@ package final class Replicator: @unchecked Sendable {
     }
 
     /// The groups, ascending.
-    package var groupIDs: [GroupID] { groups.map(\.id).sorted() }
+    package var groupIDs: [GroupID] { positions.keys }
 
     /// Whether a group is here.
     package func has(_ group: GroupID) -> Bool { positions[group] != nil }
@@ -254,8 +256,11 @@ package final class Replicator: @unchecked Sendable {
             groups[position].isDirty = false
             groups[position].replica.takeEffects(into: &effects)
             hand(position, to: &output)
-            if effects.hasMoreCommitted { output.hasMore = true }
-            if effects.hasMoreCommitted || effects.hasWrite { touch(position) }
+            if effects.hasMoreCommitted {
+                output.hasMore = true
+                touch(position)
+            }
+            if effects.hasWrite, !unwritten.contains(position) { unwritten.append(position) }
             effects.removeAll()
         }
         if !isWriting { startJob() }
