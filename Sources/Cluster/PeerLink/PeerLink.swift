@@ -32,30 +32,39 @@ package final class PeerLink: PeerTransport {
 
     /// Queues a frame; see ``PeerTransport``.
     package func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
-        send(frame, to: node, on: .main)
+        send(CollectionOfOne(frame), to: node, on: .main) == 1
+    }
+
+    /// Queues frames for one write; see ``PeerTransport``.
+    package func send(frames: [[UInt8]], to node: NodeNumber) -> Int {
+        send(frames, to: node, on: .main)
     }
 
     /// Queues a frame for the second channel; see ``PeerTransport``.
     package func sendBulk(_ frame: [UInt8], to node: NodeNumber) -> Bool {
-        send(frame, to: node, on: .bulk)
+        send(CollectionOfOne(frame), to: node, on: .bulk) == 1
     }
 
-    private func send(_ frame: [UInt8], to node: NodeNumber, on kind: ChannelKind) -> Bool {
-        precondition(!frame.isEmpty, "an empty frame is a ping, the transport's own")
-        guard frame.count <= configuration.frameBytesMax else {
-            loop.logger.error(
-                "a frame is too long for the peer protocol",
-                metadata: ["node": "\(node)", "bytes": "\(frame.count)"])
-            return false
+    /// The loop is woken only after the last frame, or it could write the first one alone.
+    private func send(_ frames: some Collection<[UInt8]>, to node: NodeNumber, on kind: ChannelKind)
+        -> Int
+    {
+        var (taken, mustWake) = (0, false)
+        for frame in frames {
+            precondition(!frame.isEmpty, "an empty frame is a ping, the transport's own")
+            guard frame.count <= configuration.frameBytesMax else {
+                loop.logger.error(
+                    "a frame is too long for the peer protocol",
+                    metadata: ["node": "\(node)", "bytes": "\(frame.count)"])
+                break
+            }
+            let outcome = loop.outbox(kind).push(frame, to: node)
+            if outcome == .refused { break }
+            if outcome == .queuedFirst { mustWake = true }
+            taken += 1
         }
-        switch loop.outbox(kind).push(frame, to: node) {
-        case .refused: return false
-        case .queued: return true
-        case .queuedFirst:
-            let loop = loop
-            loop.eventLoop.execute { loop.drain(kind) }
-            return true
-        }
+        if mustWake { loop.eventLoop.execute { [loop] in loop.drain(kind) } }
+        return taken
     }
 
     /// Opens the port and begins to dial. Blocks until the port is open, so it must not be called

@@ -62,6 +62,10 @@ package protocol PeerTransport: Sendable {
     /// lost at any time. Never blocks; any thread.
     func send(_ frame: [UInt8], to node: NodeNumber) -> Bool
 
+    /// Queues frames in order, so that they can share a write. It stops at the first that is lost
+    /// for certain, and returns how many it has taken.
+    func send(frames: [[UInt8]], to node: NodeNumber) -> Int
+
     /// As ``send(_:to:)``, on a second channel, so that the bytes of files delay no other frame.
     /// Its frames arrive as any others, and no event tells whether it is open.
     func sendBulk(_ frame: [UInt8], to node: NodeNumber) -> Bool
@@ -89,6 +93,11 @@ package protocol PeerTransport: Sendable {
 }
 
 extension PeerTransport {
+    /// A transport in memory has no writes to save.
+    package func send(frames: [[UInt8]], to node: NodeNumber) -> Int {
+        frames.firstIndex { !send($0, to: node) } ?? frames.count
+    }
+
     /// A transport in memory has no addresses.
     package func address(of node: NodeNumber) -> String? { nil }
 

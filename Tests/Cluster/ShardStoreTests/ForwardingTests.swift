@@ -92,14 +92,20 @@ struct ForwardingTests {
 
         /// A node leads from now on.
         func lead(_ node: NodeNumber, term: Term) {
-            let message = Message(
-                from: Self.name(node, Self.shard), to: Self.name(1, Self.shard), term: term,
-                body: .heartbeat(commit: 0, read: 0, floor: 0))
-            receive(.raft([GroupMessage(group: Self.shard, message: message)]), from: node)
+            say(.heartbeat(commit: 0, read: 0, floor: 0), from: node, term: term)
         }
 
-        func propose(_ text: String) {
-            _ = store.submit(Array(text.utf8), to: Self.shard, waiter: Waiter())
+        func say(
+            _ body: Message.Body, from node: NodeNumber, of shard: ShardID = Bench.shard,
+            term: Term = 1
+        ) {
+            let message = Message(
+                from: Self.name(node, shard), to: Self.name(1, shard), term: term, body: body)
+            receive(.raft([GroupMessage(group: shard, message: message)]), from: node)
+        }
+
+        func propose(_ text: String, to shard: ShardID = Bench.shard) {
+            _ = store.submit(Array(text.utf8), to: shard, waiter: Waiter())
             scheduler.runUntilIdle()
         }
 
@@ -229,7 +235,7 @@ struct ForwardingTests {
         for shard in [2, 49_151, 70_000, UInt32.max] as [GroupID] {
             _ = bench.forward([Self.command], shard: shard)
         }
-        #expect(bench.loop?.forwarding.refused.isEmpty == true)
+        #expect(bench.loop?.forwarding.hasRefused == false)
     }
 
     @Test("What waited for a leader becomes several entries when one can't take it")
@@ -241,8 +247,8 @@ struct ForwardingTests {
         let proposal = Proposal(
             shard: Bench.shard, command: command, waiter: Waiter { $0.map(errors.add) })
         let before = try #require(loop.replicator.replica(of: Bench.shard)?.log.lastIndex)
-        loop.park(
-            loop.forwarding.batch([proposal, proposal, proposal], deadline: 1_000), of: Bench.shard)
+        let waiting = loop.forwarding.batch([proposal, proposal, proposal])
+        loop.forwarding.park(waiting, of: Bench.shard)
         bench.tick()
         #expect(errors.take().isEmpty)
         #expect(loop.replicator.replica(of: Bench.shard)?.log.lastIndex == before + 3)
@@ -253,9 +259,9 @@ struct ForwardingTests {
         let bench = try Bench(votes: [1])
         let loop = try #require(bench.loop)
         let waiting = loop.forwarding.batch(
-            [Proposal(shard: Bench.shard, command: [1], waiter: Waiter())], deadline: 1_000)
-        let isParked = loop.forwarding.park(waiting, of: Bench.shard)
-        #expect(isParked)
+            [Proposal(shard: Bench.shard, command: [1], waiter: Waiter())])
+        loop.forwarding.park(waiting, of: Bench.shard)
+        #expect(loop.forwarding.hasParked)
         guard case .proposed(request: 1, .accepted)? = bench.forward([Self.command]) else {
             Issue.record("the other node's batch is refused")
             return

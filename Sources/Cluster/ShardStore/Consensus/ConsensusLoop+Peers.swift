@@ -3,15 +3,14 @@ import Platform
 import RaftCore
 import Replication
 
-/// What comes from other nodes, and what goes to them.
+/// What comes from other nodes.
 extension ConsensusLoop {
-    /// Takes what the transport tells. A batch of commands from another node is given back, to be
-    /// proposed with this drain's others.
-    func take(_ event: PeerEvent) -> (GroupID, CommandGroup)? {
+    func handle(_ event: PeerEvent) {
         cluster.note(event)
         switch event {
         case .connected(let hello):
-            forgetWindows(of: hello.node)
+            outgoing.connect(hello.node)
+            forwarding.handleConnect(of: hello.node)
             if !cluster.isUpToDate(hello.node) {
                 events.notice(
                     "node \(hello.node) runs an older release, which cannot read this cluster's "
@@ -24,32 +23,32 @@ extension ConsensusLoop {
             events.channel(hello.node)
         case .disconnected(let node, _):
             events.notice("node \(node) is gone")
-            guard !cluster.isConnected(node) else { return nil }
+            guard !cluster.isConnected(node) else { return }
             replicator.lost { ReplicaName.node(of: $0) == node }
-            loseForwarded(to: node)
-            loseAsked(of: node)
+            outgoing.disconnect(node)
+            forwarding.handleDisconnect(of: node)
+            reads.handleDisconnect(of: node) { leader(of: $0) }
             events.channel(node)
         case .refused(_, let reason): events.notice(reason)
         case .disowned: break
         case .frame(let hello, let bytes):
             meters.tookPeerFrame(bytes: bytes.count)
-            return handleFrame(bytes, from: hello)
+            handleFrame(bytes, from: hello)
         }
-        return nil
     }
 
-    private func handleFrame(_ bytes: [UInt8], from hello: PeerHello) -> (GroupID, CommandGroup)? {
+    private func handleFrame(_ bytes: [UInt8], from hello: PeerHello) {
         let node = hello.node
         let frame: PeerFrame
         do {
             if let owner = PeerFrameKind(of: bytes)?.route.owner, owner != .store {
                 try cluster.deliver(bytes, from: node, to: owner)
-                return nil
+                return
             }
             frame = try PeerFrame.decode(bytes)
         } catch {
             events.notice("node \(node) sent a frame that cannot be read: \(error)")
-            return nil
+            return
         }
         switch frame {
         case .raft(let messages):
@@ -57,10 +56,16 @@ extension ConsensusLoop {
                 replicator.receive(item.group, item.message)
             }
         case .propose(let batch):
-            return handleForwarded(batch, from: node).map { (batch.shard, $0) }
-        case .proposed(let request, let outcome): handleOutcome(outcome, of: request)
-        case .readAsk(let request, let shards): handleAsk(request, shards, from: node)
-        case .readAnswer(let request, let answers): handleAnswers(answers, of: request)
+            let origin = forwarding.admit(
+                batch, from: node, hasShard: replicator.has(batch.shard), epoch: cluster.epoch,
+                isReadable: isReadable)
+            if let origin { gather(CommandGroup(batch.commands, from: origin), for: batch.shard) }
+        case .proposed(let request, let outcome):
+            forwarding.handleOutcome(outcome, of: request) { replicator.handedOut($0) }
+        case .readAsk(let request, let shards):
+            reads.handleAsk(request, shards, from: node) { requestRead($0) }
+        case .readAnswer(let request, let answers):
+            reads.handleAnswers(answers, of: request) { replicator.appliedIndex($0) }
         case .gossip(let gossip):
             cluster.note(gossip, of: node, wallMs: clock.wallMilliseconds())
             if gossip.mapEpoch < cluster.epoch { _ = cluster.send(.map(cluster.map), to: node) }
@@ -69,36 +74,5 @@ extension ConsensusLoop {
         case .snapshotAsk, .snapshotChunk, .snapshotRefused, .stateMarks:
             outlets.frame(node, frame)
         }
-        return nil
-    }
-
-    /// Puts a message into the frame of this drain for the node it goes to.
-    func enqueue(_ item: GroupMessage) {
-        let node = ReplicaName.node(of: item.message.to)
-        guard cluster.isConnected(node) else { return }
-        if outgoing[node] == nil {
-            var writer = ByteWriter(capacity: 256)
-            writer.write(frame: .raft)
-            outgoing[node] = writer
-        }
-        encoder.append(item.group, item.message, to: &outgoing[node, default: ByteWriter()])
-        // A frame has a limit; what is in it so far goes ahead.
-        if outgoing[node]?.count ?? 0 > Self.frameBytesGoal {
-            if let writer = outgoing.removeValue(forKey: node) {
-                _ = cluster.send(writer.bytes, to: node)
-            }
-        }
-    }
-
-    private static var frameBytesGoal: Int { 4 << 20 }
-
-    /// Sends what this drain has to say: one frame for each node, all groups together.
-    func sendOutgoing() {
-        if outgoing.isEmpty { return }
-        for node in outgoing.keys.sorted() {
-            if let writer = outgoing[node] { _ = cluster.send(writer.bytes, to: node) }
-        }
-        outgoing.removeAll(keepingCapacity: true)
-        encoder.forget()
     }
 }

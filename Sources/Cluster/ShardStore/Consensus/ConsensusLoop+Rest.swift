@@ -31,8 +31,8 @@ extension ConsensusLoop {
 
     private var isIdle: Bool {
         !isAtWork && !router.isHolding
-            && reads.waiting.isEmpty && forwarding.parked.isEmpty
-            && pending.values.allSatisfy(\.isEmpty) && watch.isDiskSound
+            && reads.isEmpty && !forwarding.hasParked
+            && pending.isEmpty && watch.isDiskSound
             && replicator.groupIDs.allSatisfy(replicator.isLeading)
     }
 }

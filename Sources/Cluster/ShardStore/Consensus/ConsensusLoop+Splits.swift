@@ -38,9 +38,7 @@ extension ConsensusLoop {
 
     /// This node's commands on their way to a shard's log.
     func undecidedCommands(of shard: ShardID) -> some Collection<Proposal> {
-        let sent = forwarding.sent.values.filter { $0.shard == shard }.map(\.batch)
-        let batches = (sent + forwarding.parked[shard, default: []]).map(\.proposals)
-        let proposed = pending[shard, default: [:]].values.joined().map(\.waiters.proposals)
-        return (batches + proposed + [gatheredCommands(of: shard)]).joined()
+        let forwarded = forwarding.batches(of: shard).map(\.proposals)
+        return (forwarded + pending.proposals(of: shard) + [gathered[shard]?.own ?? []]).joined()
     }
 }

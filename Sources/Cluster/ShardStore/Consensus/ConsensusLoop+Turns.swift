@@ -7,7 +7,7 @@ extension ConsensusLoop {
         /// Commands that were proposed since the last turn began.
         var proposed: Int = 0
         var isResting: Bool = false
-        fileprivate var present: (startNs: UInt64, commands: Int)?
+        fileprivate(set) var present: (startNs: UInt64, commands: Int)?
         fileprivate var pace: LogPace = LogPace()
     }
 
@@ -20,7 +20,8 @@ extension ConsensusLoop {
     /// Notes a turn that has just begun, if any.
     func beginTurn() {
         guard replicator.isWriting, turns.present == nil else { return }
-        turns.present = (clock.monotonicNanoseconds(), exchange(&turns.proposed, with: 0))
+        let nowNs = clock.monotonicNanoseconds()
+        turns.present = (nowNs, exchange(&turns.proposed, with: 0))
     }
 
     /// Notes the turn once it is over.

@@ -112,7 +112,7 @@ final class Holdings: @unchecked Sendable {
         else { return }
         owners.set(shard, isRemote: stage != nil)
         loop.detour.set(shard, slots: owners.map.slots(of: shard), isRemote: isRemote(shard))
-        if isRemote(shard) { loop.passOver(shard) }
+        if isRemote(shard) { loop.reads.passOver(shard) }
         loop.events.holders()
     }
 

@@ -284,6 +284,11 @@ package final class ClusterLinks: Sendable {
         return port.send(bytes, to: node)
     }
 
+    /// Sends frames in one write, and returns how many of them are not lost for certain.
+    func send(frames: [[UInt8]], to node: NodeNumber) -> Int {
+        port?.send(frames: frames, to: node) ?? 0
+    }
+
     /// Sends a frame to every node that is connected.
     func tellAll(_ frame: PeerFrame) { tellAll(frame.encoded) }
 

@@ -78,7 +78,8 @@ package final class PeerPort: Sendable {
     /// Goes by the keys in a peer's map, if the frame is one. A node that has no data yet needs
     /// this when the others have replaced their keys since it was admitted.
     package func takeFingerprints(from frame: [UInt8]) {
-        guard PeerFrameKind(of: frame) == .map, case .map(let map)? = try? PeerFrame.decode(frame) else {
+        guard PeerFrameKind(of: frame) == .map, case .map(let map)? = try? PeerFrame.decode(frame)
+        else {
             return
         }
         setFingerprints(of: map.nodes)
@@ -95,6 +96,11 @@ package final class PeerPort: Sendable {
     package func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
         PeerFrameKind(of: frame)?.route.channel == .bulk
             ? transport.sendBulk(frame, to: node) : transport.send(frame, to: node)
+    }
+
+    /// Queues frames for the main channel, and returns how many it has taken.
+    func send(frames: [[UInt8]], to node: NodeNumber) -> Int {
+        transport.send(frames: frames, to: node)
     }
 
     /// Closes all channels.
