@@ -93,6 +93,9 @@ extension Replicator {
             asked += 1
             guard let write = groups[position].replica.takeWrite(bytesMax: room) else { continue }
             willWrite?(write.entries)
+            if !write.entries.isEmpty, groups[position].replica.role == .follower {
+                isWritingAsFollower = true
+            }
             bytes += write.entries.reduce(0) { $0 + $1.cost }
             job.writes.append(
                 LogJob.GroupWrite(

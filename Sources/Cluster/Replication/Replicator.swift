@@ -68,6 +68,8 @@ package final class Replicator: @unchecked Sendable {
 
     /// True while the log lane works on a job.
     package internal(set) var isWriting = false
+    /// True while that job has entries of a group that another node leads.
+    package internal(set) var isWritingAsFollower: Bool = false
     /// At the start: an earlier run may have ended before it released what a cut has.
     var isReleaseDue = true
     /// Groups whose base moved since the log lane was told.
@@ -213,6 +215,7 @@ package final class Replicator: @unchecked Sendable {
             return
         }
         isWriting = false
+        isWritingAsFollower = false
         turnTicks = 0
         if let error = completion.failure {
             failure = error

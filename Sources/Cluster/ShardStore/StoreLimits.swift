@@ -12,6 +12,11 @@ package enum StoreLimits {
     package static let entryBytesMax = 512 << 10
     /// Bytes of a shard's commands that go at once, whatever is under way.
     static let gatheredBytesMax = 64 << 10
+    /// How long the shards that a node leads wait for each other's followers: 15 ms. An overloaded
+    /// node needs several for a round, and gains most from rounds.
+    static let roundNsMax: UInt64 = 15_000_000
+    /// How long anything else waits in the hope of sharing a sync or a write: 5 ms.
+    static let holdNs: UInt64 = 5_000_000
     /// Small batches that go to a leader before it answers. It answers when it makes an entry, so
     /// with only one, commands that come a moment later would miss that entry.
     static let forwardedBatchesMax = 4

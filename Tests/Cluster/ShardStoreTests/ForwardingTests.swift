@@ -104,6 +104,38 @@ struct ForwardingTests {
             receive(.raft([GroupMessage(group: shard, message: message)]), from: node)
         }
 
+        /// Node 1 comes to lead some shards, and both peers have all their entries.
+        func elect(_ shards: [ShardID]) {
+            for shard in shards {
+                store.replicator.campaign(shard)
+                say(.preVoteReply(isGranted: true), from: 2, of: shard)
+                say(.voteReply(isGranted: true), from: 2, of: shard)
+                acknowledge(shard)
+                #expect(store.replicator.status(of: shard)?.commitIndex == 1)
+            }
+            wire.frames.take()
+        }
+
+        func acknowledge(_ shard: ShardID = Bench.shard, by nodes: [NodeNumber] = [3, 2]) {
+            let last = store.replicator.status(of: shard)?.lastIndex ?? 0
+            for node in nodes { say(.appendReply(match: last), from: node, of: shard) }
+        }
+
+        /// The frames of Raft messages since the last call that have appends for a node. Each
+        /// append is its shard with "entry", or with "commit" if it has no entries.
+        func appends(to node: NodeNumber) -> [[String]] {
+            let frames = wire.frames.take().map { to, frame -> [String] in
+                guard to == node, case .raft(let items) = frame else { return [] }
+                return items.compactMap { item in
+                    guard case .append(_, _, let entries, _) = item.message.body else { return nil }
+                    return "\(item.group) \(entries.isEmpty ? "commit" : "entry")"
+                }
+            }
+            return frames.filter { !$0.isEmpty }
+        }
+
+        func pass(nanoseconds: UInt64) { scheduler.advance(by: .nanoseconds(nanoseconds)) }
+
         func propose(_ text: String, to shard: ShardID = Bench.shard) {
             _ = store.submit(Array(text.utf8), to: shard, waiter: Waiter())
             scheduler.runUntilIdle()
@@ -188,6 +220,46 @@ struct ForwardingTests {
         let request = try #require(sent.first).request
         bench.receive(.proposed(request: request, .accepted(index: 1, term: 1, offset: 0)), from: 2)
         #expect(bench.sent().map(\.texts) == [["e", "f"]])
+    }
+
+    @Test("The shards of a leader gather together, and their entries share one frame")
+    func round() throws {
+        let bench = try Bench()
+        bench.elect([0, 1])
+        bench.propose("a", to: 0)
+        #expect(bench.appends(to: 2) == [["0 entry"]])
+        for shard in [1, 0, 1] as [ShardID] { bench.propose("b", to: shard) }
+        #expect(bench.appends(to: 2).isEmpty)
+        bench.acknowledge(0)
+        #expect(bench.appends(to: 2).map { $0.sorted() } == [["0 entry", "1 entry"]])
+    }
+
+    @Test("A shard without a quorum holds up the others once, and briefly")
+    func stuckShard() throws {
+        let bench = try Bench()
+        bench.elect([0, 1])
+        bench.propose("a", to: 0)
+        bench.propose("b", to: 1)
+        #expect(bench.appends(to: 2) == [["0 entry"]])
+        bench.pass(nanoseconds: StoreLimits.roundNsMax)
+        #expect(bench.appends(to: 2) == [["1 entry"]])
+        bench.acknowledge(1)
+        bench.propose("c", to: 0)
+        bench.pass(nanoseconds: 50_000_000 - StoreLimits.roundNsMax)
+        #expect(bench.appends(to: 2) == [["1 commit"], ["0 entry"]])
+        bench.propose("d", to: 1)
+        #expect(bench.appends(to: 2) == [["1 entry"]])
+    }
+
+    @Test("During a round, commands for another leader leave with the next frame for it")
+    func forwardsRide() throws {
+        let bench = try Bench()
+        bench.elect([0])
+        bench.lead(2, term: 1)
+        bench.propose("own", to: 0)
+        for text in ["a", "b"] { bench.propose(text) }
+        bench.lead(2, term: 1)
+        #expect(bench.sent().map(\.texts) == [["a", "b"]])
     }
 
     @Test("A window that was refused in part is refused whole; the next one is taken")

@@ -33,6 +33,12 @@ import Replication
 /// That is far more than a command costs. So while a shard's last entry awaits its followers, or a
 /// node without peers awaits its disk or its ``LogPace``, new commands wait and share the next
 /// entry. Batches thus grow with the load.
+///
+/// **Why by node.** With that rule alone, each shard would keep its own rhythm, and 16 shards would
+/// ask for 16 times as many syncs and writes. So the shards that a node leads propose together, in
+/// a *round*, and all of them gather until the round is committed. Commands for other leaders leave
+/// with the next write to their node. A shard that is far from its quorum, or has none, must not
+/// stop the others, so a round holds them up for ``StoreLimits/roundNsMax`` at most.
 // Confined to the consensus lane.
 final class ConsensusLoop: @unchecked Sendable {
     enum Input: Sendable {
@@ -96,6 +102,9 @@ final class ConsensusLoop: @unchecked Sendable {
     let events: ShardStore.Events
     let cluster: ClusterLinks
     var gathered: SortedMap<GroupID, Gathered> = SortedMap()
+    var round: Round = Round()
+    /// True from when ``Input/paced`` is ordered to end a hold until it comes.
+    private var isTimerSet: Bool = false
     /// The time and level of all entries of this step.
     var stamp: (ms: Milliseconds, level: ShardLevel)?
     var pending: PendingEntries = PendingEntries()
@@ -155,9 +164,14 @@ final class ConsensusLoop: @unchecked Sendable {
             events.remoteCommands(commands)
         }
         let mayWait = isRoutine && !isStopped
-        proposeGathered(mayWait: mayWait)
+        let nowNs = replicator.options.hasPeers ? clock.monotonicNanoseconds() : 0
+        let holdEndNs = proposeGathered(at: nowNs, mayWait: mayWait)
         let entries = drain()
         beginTurn()
+        if let holdEndNs {
+            forwardWithOtherFrames()
+            if !gathered.isEmpty { setTimer(for: holdEndNs, at: nowNs) }
+        }
         sendOutgoing()
         if !entries.isEmpty { outlets.decided(entries) }
         if isStopped { abandon() }
@@ -194,7 +208,7 @@ final class ConsensusLoop: @unchecked Sendable {
         case .beat(let shard): beat(shard)
         case .handOver(let done): handOver = HandOver(done: done)
         case .transfer(let shard, let node, let answer): answer(handOver(shard, to: node))
-        case .paced: turns.isResting = false
+        case .paced: (turns.isResting, isTimerSet) = (false, false)
         case .tick: tick()
         case .stop: isStopped = true
         }
@@ -215,6 +229,14 @@ final class ConsensusLoop: @unchecked Sendable {
         tickHealth()
         tickMembership()
         if tickCount % StoreLimits.reportTicks == 0 { reports.set(shardReports) }
+    }
+
+    /// One timer serves all holds, and is never cancelled: most holds end long before their time,
+    /// and setting a timer for each would cost as much as they save. It runs for
+    /// ``StoreLimits/holdNs`` at most, so it is soon enough for a hold that begins later.
+    private func setTimer(for endNs: UInt64, at nowNs: UInt64) {
+        if exchange(&isTimerSet, with: true) { return }
+        outlets.rest(.nanoseconds(min(endNs - nowNs, StoreLimits.holdNs)))
     }
 
     /// Does what the replicas ask for, and returns the entries that they have committed.

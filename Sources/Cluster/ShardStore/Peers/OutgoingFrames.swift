@@ -33,6 +33,11 @@ struct OutgoingFrames {
 
     func isConnected(_ node: NodeNumber) -> Bool { queues.place(of: node) != nil }
 
+    /// True if this step writes to a node.
+    func isDue(_ node: NodeNumber) -> Bool {
+        queues.place(of: node).map { queues[at: $0].isDue } ?? false
+    }
+
     mutating func connect(_ node: NodeNumber) { _ = queues.place(of: node, default: Queue()) }
 
     mutating func disconnect(_ node: NodeNumber) { queues.remove(node) }
