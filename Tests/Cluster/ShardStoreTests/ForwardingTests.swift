@@ -262,6 +262,29 @@ struct ForwardingTests {
         #expect(bench.sent().map(\.texts) == [["a", "b"]])
     }
 
+    @Test("Only in a stream of entries does a commit notice wait, and never one that is awaited")
+    func notices() throws {
+        let bench = try Bench()
+        bench.elect([1])
+        func commit() -> [[String]] {
+            bench.pass(nanoseconds: 10_000)
+            bench.propose("a")
+            bench.acknowledge()
+            return bench.appends(to: 2)
+        }
+        #expect(commit() == [["1 entry"], ["1 commit"]])
+        for _ in 0..<20 { _ = commit() }
+        #expect(commit() == [["1 commit", "1 entry"]])
+
+        _ = bench.forward([Self.command])
+        bench.acknowledge()
+        #expect(bench.appends(to: 2) == [["1 commit"]])
+
+        #expect(commit() == [["1 entry"]])
+        bench.pass(nanoseconds: StoreLimits.holdNs)
+        #expect(bench.appends(to: 2) == [["1 commit"]])
+    }
+
     @Test("A window that was refused in part is refused whole; the next one is taken")
     func refusedWindow() throws {
         let bench = try Bench(votes: [1])

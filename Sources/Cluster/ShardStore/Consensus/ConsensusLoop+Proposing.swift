@@ -92,6 +92,7 @@ extension ConsensusLoop {
                     wait(batch, of: shard, index: index, term: term, offset: offset)
                 case .node(let origin):
                     reply(.accepted(index: index, term: term, offset: offset), to: origin)
+                    outgoing.noteWaiting(origin.node, for: shard, at: index)
                 }
                 offset += commandGroup.commands.count
             }

@@ -9,6 +9,21 @@ extension ConsensusLoop {
         var isResting: Bool = false
         fileprivate(set) var present: (startNs: UInt64, commands: Int)?
         fileprivate var pace: LogPace = LogPace()
+        private static let intervalNsMax: UInt64 = 10 * StoreLimits.holdNs
+        private var lastStartNs: UInt64 = 0
+        /// A moving average of the time from one turn to the next.
+        private var intervalNs: UInt64 = Turns.intervalNsMax
+
+        /// True if the next turn, and so the next frame for the peers, is likely to come well
+        /// before a hold ends. After a pause, that takes about ten quick turns.
+        var areFrequent: Bool { intervalNs < StoreLimits.holdNs / 2 }
+
+        mutating func noteStart(at nowNs: UInt64) {
+            // A clock that has not moved says nothing about the rate.
+            guard nowNs > lastStartNs else { return }
+            intervalNs = (3 * intervalNs + min(nowNs - lastStartNs, Self.intervalNsMax)) / 4
+            lastStartNs = nowNs
+        }
     }
 
     /// True while nothing is done for a new command before the log's turn or the rest behind it
@@ -22,6 +37,7 @@ extension ConsensusLoop {
         guard replicator.isWriting, turns.present == nil else { return }
         let nowNs = clock.monotonicNanoseconds()
         turns.present = (nowNs, exchange(&turns.proposed, with: 0))
+        turns.noteStart(at: nowNs)
     }
 
     /// Notes the turn once it is over.

@@ -39,6 +39,10 @@ import Replication
 /// a *round*, and all of them gather until the round is committed. Commands for other leaders leave
 /// with the next write to their node. A shard that is far from its quorum, or has none, must not
 /// stop the others, so a round holds them up for ``StoreLimits/roundNsMax`` at most.
+///
+/// **Why a commit notice may wait.** A follower learns of a commit from the next append. It needs a
+/// write of its own only if none follows. While the log's turns follow each other closely, a notice
+/// that no client waits for is therefore held back, again for ``StoreLimits/holdNs`` at most.
 // Confined to the consensus lane.
 final class ConsensusLoop: @unchecked Sendable {
     enum Input: Sendable {
@@ -171,6 +175,9 @@ final class ConsensusLoop: @unchecked Sendable {
         if let holdEndNs {
             forwardWithOtherFrames()
             if !gathered.isEmpty { setTimer(for: holdEndNs, at: nowNs) }
+        }
+        if let endNs = outgoing.holdNotices(at: nowNs, mayHold: mayWait && turns.areFrequent) {
+            setTimer(for: endNs, at: nowNs)
         }
         sendOutgoing()
         if !entries.isEmpty { outlets.decided(entries) }

@@ -4,6 +4,9 @@ import Replication
 
 /// Collects what a step of the consensus lane says, so that each peer gets it in one write. The
 /// Raft messages of all groups share one frame.
+///
+/// A *commit notice* is an append without entries. Unless the peer has a client that waits for it,
+/// it may be held back, and then leaves with the next frame for that peer.
 struct OutgoingFrames {
     /// A frame whose sender must hear if it is lost for certain.
     enum Request: Equatable {
@@ -20,6 +23,18 @@ struct OutgoingFrames {
         var messages: ByteWriter = ByteWriter(capacity: 0)
         /// True if it has something that must go in this step.
         var isDue: Bool = false
+        var heldUntilNs: UInt64?
+        /// For each shard, the last entry with commands of the peer, until it hears of the commit.
+        var awaited: SortedMap<GroupID, LogIndex> = SortedMap()
+
+        mutating func mayHold(_ item: GroupMessage) -> Bool {
+            guard case .append(_, _, let entries, let commit) = item.message.body else {
+                return false
+            }
+            guard let index = awaited[item.group] else { return entries.isEmpty }
+            if commit >= index { awaited.remove(item.group) }
+            return false
+        }
     }
 
     /// A frame has a limit, so a longer one must be sent before more is added.
@@ -60,7 +75,29 @@ struct OutgoingFrames {
         }
         encoder.append(item.group, item.message, to: &queues[at: place].messages)
         if queues[at: place].messages.count > Self.frameBytesGoal { isFull = true }
+        if queues[at: place].mayHold(item) { return }
         queues[at: place].isDue = true
+    }
+
+    /// Notes that a node has commands in an entry, so that its notice is not held back.
+    mutating func noteWaiting(_ node: NodeNumber, for shard: GroupID, at index: LogIndex) {
+        if let place = queues.place(of: node) { queues[at: place].awaited.set(index, for: shard) }
+    }
+
+    /// Makes the notices due that may wait no longer, and returns until when the others may.
+    mutating func holdNotices(at nowNs: UInt64, mayHold: Bool) -> UInt64? {
+        var earliestNs: UInt64?
+        for place in 0..<queues.count
+        where !queues[at: place].isDue && queues[at: place].messages.count > 0 {
+            let untilNs = queues[at: place].heldUntilNs ?? nowNs + StoreLimits.holdNs
+            queues[at: place].heldUntilNs = untilNs
+            if mayHold, nowNs < untilNs {
+                earliestNs = min(earliestNs ?? untilNs, untilNs)
+            } else {
+                queues[at: place].isDue = true
+            }
+        }
+        return earliestNs
     }
 
     /// Sends what is due, and returns the requests that were lost.
@@ -78,6 +115,7 @@ struct OutgoingFrames {
             queues[at: place].frames.removeAll(keepingCapacity: true)
             queues[at: place].requests.removeAll(keepingCapacity: true)
             queues[at: place].isDue = false
+            queues[at: place].heldUntilNs = nil
         }
         encoder.forget()
         isFull = false
