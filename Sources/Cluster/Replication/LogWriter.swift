@@ -102,6 +102,10 @@ final class LogWriter: @unchecked Sendable {
         var records: [LogRecord] = []
         // Which run of entries a record holds; nil for the others.
         var spans: [Span?] = []
+        records.reserveAtFirst(job.writes.count)
+        spans.reserveAtFirst(job.writes.count)
+        completion.tickets.reserveAtFirst(job.writes.count)
+        completion.placements.reserveAtFirst(job.writes.count)
         for write in job.writes {
             encode(write, &records, &spans)
             if let ticket = write.ticket { completion.tickets.append((write.group, ticket)) }

@@ -87,6 +87,7 @@ extension Replicator {
         if isReleaseDue { addRelease(to: &job) }
         var bytes = 0
         var asked = 0
+        job.writes.reserveAtFirst(unwritten.count)
         for position in unwritten {
             let room = options.turnBytesMax - bytes
             if room <= 0 { break }

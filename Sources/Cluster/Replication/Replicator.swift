@@ -280,6 +280,9 @@ package final class Replicator: @unchecked Sendable {
 
     private func hand(_ position: Int, to output: inout ReplicatorOutput) {
         let id = groups[position].id
+        // The groups of a round all have about as much to give.
+        output.committed.reserveAtFirst(turn.count * effects.committed.count)
+        output.messages.reserveAtFirst(turn.count * effects.messages.count)
         for entry in effects.committed {
             output.committed.append(CommittedEntry(group: id, entry: entry))
         }
@@ -324,5 +327,12 @@ package final class Replicator: @unchecked Sendable {
         case .rejected(.overloaded), .rejected(.changeUnderWay), .rejected(.notReady):
             return .rejected(.overloaded)
         }
+    }
+}
+
+extension Array {
+    /// Spares a new list from growing step by step, and allocates nothing for a count of 0.
+    mutating func reserveAtFirst(_ count: Int) {
+        if isEmpty, count > 0 { reserveCapacity(Swift.min(count, 256)) }
     }
 }

@@ -301,6 +301,7 @@ package final class ClusterLinks: Sendable {
     }
 
     func note(_ event: PeerEvent) {
+        if case .frame = event { return }
         state.withLock { state in
             switch event {
             case .connected(let hello):
