@@ -30,7 +30,12 @@ struct QueryDrawer {
     }
 
     /// Draws. Classes of which the corpus has nothing are left out.
-    mutating func draw(_ begins: (SearchClass) -> Void = { _ in }) -> QuerySet {
+    ///
+    /// - Parameter filters: the kinds whose queries are kept. They are the same as among all kinds.
+    mutating func draw(
+        filters kept: [FilterKind] = FilterKind.allCases,
+        _ begins: (SearchClass) -> Void = { _ in }
+    ) -> QuerySet {
         var set = QuerySet()
         let members = Dictionary(
             uniqueKeysWithValues: FilterKind.allCases.filter { $0.members != nil }
@@ -55,6 +60,7 @@ struct QueryDrawer {
                         filter = set.filters.count
                         set.filters.append(self.filter(kind, like: matches))
                     }
+                    guard kept.contains(kind) else { continue }
                     set.queries.append(
                         BenchQuery(
                             id: set.queries.count, class: wanted, query: query, filter: filter,

@@ -32,6 +32,7 @@ struct SearchCommand: ParsableCommand {
               magpie-bench search --engines magpie,tantivy --queries 100 --passes 10 --json
               magpie-bench search --corpus messages.jsonl --size L --engines magpie,tantivy
               magpie-bench search --corpus messages.jsonl --states writing --write-rate 2000
+              magpie-bench search --states one --filters from:,members-5000
               magpie-bench search --corpus messages.jsonl --runs 3 --json > results.jsonl
 
             A corpus is JSON lines with conversation, sender, timeMs and text. Without one, and \
@@ -76,6 +77,9 @@ struct SearchCommand: ParsableCommand {
             """)
     var states = IndexState.allCases.map(\.rawValue).joined(separator: ",")
 
+    @Option(help: "Filters of the queries, after commas.")
+    var filters: String = FilterKind.allCases.map(\.rawValue).joined(separator: ",")
+
     @Option(help: "Documents, edits and removals that come a second in the state writing.")
     var writeRate = 2_000
 
@@ -110,6 +114,7 @@ struct SearchCommand: ParsableCommand {
         do {
             _ = try SearchEngineKind.parse(engines)
             _ = try parsedStates()
+            _ = try parsedFilters()
             _ = try parsedSize()
         } catch {
             throw ValidationError("\(error)")
@@ -135,6 +140,16 @@ struct SearchCommand: ParsableCommand {
         return IndexState.allCases.filter(states.contains)
     }
 
+    private func parsedFilters() throws(UsageError) -> [FilterKind] {
+        let names = filters.split(separator: ",")
+        let kinds = names.compactMap { FilterKind(rawValue: String($0)) }
+        guard !kinds.isEmpty, kinds.count == names.count else {
+            let known = FilterKind.allCases.map(\.rawValue).joined(separator: ", ")
+            throw UsageError("--filters: \(known), or several after commas")
+        }
+        return kinds
+    }
+
     private func parsedSize() throws(UsageError) -> SearchSize {
         guard let size = SearchSize(rawValue: size ?? "S") else {
             throw UsageError("--size: S, M or L")
@@ -156,8 +171,8 @@ struct SearchCommand: ParsableCommand {
         Terminal.error("reading messages and cutting them into tokens")
         let size = try parsedSize()
         let run = try SearchRun(
-            try messages(size), queries: queries ?? size.queries, checked: checks ?? size.checked,
-            writeSeconds: writeSeconds, settings: settings)
+            try messages(size), queries: queries ?? size.queries, filters: try parsedFilters(),
+            checked: checks ?? size.checked, writeSeconds: writeSeconds, settings: settings)
         let drivers = drivers ?? Files.inCheckout("Benchmarks/search")
         let wrongHits = try run.perform(
             SearchEngineKind.parse(engines), runs: runs, limitSeconds: limitMinutes * 60,

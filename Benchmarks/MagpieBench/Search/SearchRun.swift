@@ -13,8 +13,8 @@ struct SearchRun {
     ///
     /// - Parameter checked: queries of each class and filter whose hits are compared.
     init(
-        _ corpus: SearchCorpus, queries: Int, checked: Int = .max, writeSeconds: Int = 20,
-        settings: DriverSettings
+        _ corpus: SearchCorpus, queries: Int, filters: [FilterKind] = FilterKind.allCases,
+        checked: Int = .max, writeSeconds: Int = 20, settings: DriverSettings
     ) throws {
         tokenizerRates = TokenizerRates.of(corpus.texts)
         let tokens = TokenCorpus(corpus, seed: settings.seed)
@@ -31,7 +31,7 @@ struct SearchRun {
         var drawer = QueryDrawer(
             oracle, texts: corpus.texts, count: queries, checked: checked, seed: settings.seed)
         let progress = Progress(steps: SearchClass.allCases.count)
-        set = drawer.draw { progress.step("drawing queries: \($0.rawValue)") }
+        set = drawer.draw(filters: filters) { progress.step("drawing queries: \($0.rawValue)") }
         progress.end()
         try Files.write(JSONLine.of(set) + "\n", to: settings.queries)
         let compared = set.queries.count(where: \.isChecked)

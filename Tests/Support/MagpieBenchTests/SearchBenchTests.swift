@@ -168,6 +168,18 @@ import Testing
         #expect(set.queries.map(\.id) == Array(set.queries.indices))
     }
 
+    @Test("A run of some filters asks the queries that a run of all asks with them")
+    func someFilters() {
+        let kinds = [FilterKind.sender, .members5000]
+        var drawer = QueryDrawer(oracle, texts: ["so see a.b-c then x@y.org"], count: 6, seed: 7)
+        let (some, all) = (drawer.draw(filters: kinds), draw(seed: 7))
+        let expected = all.queries.filter { kinds.contains($0.filterKind) }
+        #expect(some.queries.map(\.query) == expected.map(\.query))
+        let filters = some.queries.map { some.filters[$0.filter] }
+        #expect(filters == expected.map { all.filters[$0.filter] })
+        #expect(some.queries.map(\.id) == Array(some.queries.indices))
+    }
+
     @Test("Hits are compared of all queries without a filter, of the others as many as asked for")
     func checked() {
         var drawer = QueryDrawer(oracle, texts: [], count: 6, checked: 2, seed: 7)
