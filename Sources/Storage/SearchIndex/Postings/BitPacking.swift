@@ -98,9 +98,6 @@ enum BitPacking {
         }
     }
 
-    /// Numbers from lanes are below 2^this: 128 of them, added to a document, stay below 2^32.
-    private static let sumWidthMax = 24
-
     /// Unpacks 128 gaps of `width` ≤ 32 bits from lanes and adds them up: each number is the one
     /// before it, `before` for the first, + its gap + 1. False when one of them is above `last`, or
     /// the last is another; `last` is below 2^30.
@@ -108,35 +105,19 @@ enum BitPacking {
         _ lanes: UnsafeRawPointer, width: Int, after before: UInt32, last: UInt32,
         into numbers: UnsafeMutablePointer<UInt32>
     ) -> Bool {
-        if width > sumWidthMax {
-            return unpackWide(lanes, width: width, after: before, last: last, into: numbers)
-        }
+        // In one loop with the sums, the compiler would take the vectors apart.
         let target = UnsafeMutableRawPointer(numbers)
-        var sum = SIMD4<UInt32>(repeating: before)
         for row in 0..<32 {
-            let ones = gaps(lanes, row, width: width) &+ SIMD4(repeating: 1)
-            let twos = ones &+ SIMD4(0, ones.x, ones.y, ones.z)
-            let value = sum &+ twos &+ SIMD4(0, 0, twos.x, twos.y)
-            target.storeBytes(of: value, toByteOffset: row &* 16, as: SIMD4<UInt32>.self)
-            sum = SIMD4(repeating: value.w)
+            target.storeBytes(
+                of: gaps(lanes, row, width: width), toByteOffset: row &* 16, as: SIMD4<UInt32>.self)
         }
-        return sum.x == last
-    }
-
-    /// Sums of 64 bits: when they end at `last`, none before it is above.
-    private static func unpackWide(
-        _ lanes: UnsafeRawPointer, width: Int, after before: UInt32, last: UInt32,
-        into numbers: UnsafeMutablePointer<UInt32>
-    ) -> Bool {
-        var sum = before == .max ? UInt64.max : UInt64(before)
-        for row in 0..<32 {
-            let gaps = gaps(lanes, row, width: width)
-            for column in 0..<4 {
-                sum = sum &+ UInt64(gaps[column]) &+ 1
-                numbers[row * 4 + column] = UInt32(truncatingIfNeeded: sum)
-            }
+        // The sum has 64 bits, so if it ends at `last`, no number before is above that.
+        var sum = UInt64(before &+ 1)
+        for index in 0..<laneNumbers {
+            sum &+= UInt64(numbers[index])
+            numbers[index] = UInt32(truncatingIfNeeded: sum) &+ UInt32(truncatingIfNeeded: index)
         }
-        return sum == UInt64(last)
+        return sum &+ UInt64(laneNumbers - 1) == UInt64(last)
     }
 
     /// Numbers row × 4 … row × 4 + 3 of lanes.
