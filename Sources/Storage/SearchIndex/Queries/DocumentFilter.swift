@@ -4,6 +4,8 @@ struct DocumentFilter {
     /// Stretches of documents that may pass, ascending; empty when `passesNone`.
     private var ranges: [Range<UInt32>] = []
     private var range = 0
+    /// Spans that were not worth turning into ranges: a document is asked for them last.
+    private var spans: SpanCursor = SpanCursor()
     /// Numbers of senders, ascending, that a document is asked for; nil: anybody.
     private(set) var senders: [UInt64]?
     /// Flags that it is asked for.
@@ -27,8 +29,18 @@ struct DocumentFilter {
             || low > reader.summary.maxTime || high < reader.summary.minTime
     }
 
+    /// True when no document is too new to pass.
+    var reachesNewest: Bool { high >= reader.summary.maxTime }
+
     /// Narrows it.
-    mutating func narrow(_ filter: SearchFilter) {
+    ///
+    /// - Parameters:
+    ///   - candidates: how many documents the search will offer at most; nil if it needs all that
+    ///     pass.
+    ///   - readable: the documents of the filter's spans, if they are known.
+    mutating func narrow(
+        _ filter: SearchFilter, candidates: Int? = nil, readable: [Range<UInt32>]? = nil
+    ) {
         requestLow = max(requestLow, filter.times.lowerBound)
         low = max(low, requestLow)
         high = min(high, filter.times.upperBound)
@@ -37,11 +49,19 @@ struct DocumentFilter {
             let numbers = wanted.compactMap { reader.senderIndex($0).map { UInt64($0) } }
             senders = senders.map { $0.filter(numbers.contains) } ?? numbers
         }
-        if let wanted = filter.conversations {
-            let whole = wanted.map { SearchSpan(conversation: $0, seqs: 0...UInt64.max) }
-            ranges = intersection(reader.ranges(of: whole))
+        if let wanted = filter.conversationSpans { narrow(to: wanted, candidates) }
+        guard let wanted = filter.spans else { return }
+        if let readable { ranges = intersection(readable) } else { narrow(to: wanted, candidates) }
+    }
+
+    private mutating func narrow(to wanted: [SearchSpan], _ candidates: Int?) {
+        if let candidates, spans.admitsAll,
+            SpanCursor.isWorth(wanted.count, candidates: min(candidates, span), in: reader)
+        {
+            spans = SpanCursor(wanted)
+        } else {
+            ranges = intersection(reader.ranges(of: wanted))
         }
-        if let wanted = filter.spans { ranges = intersection(reader.ranges(of: wanted)) }
     }
 
     /// Asks no document for its sender any more: a list sees to it.
@@ -89,19 +109,26 @@ struct DocumentFilter {
     /// Documents in the ranges.
     var span: Int { ranges.reduce(0) { $0 + $1.count } }
 
-    /// The first document at or above `document` in a stretch whose times may pass.
+    /// The first document at or above `document` and below `limit` in a stretch whose times may
+    /// pass, or ``PostingsCursor/end``.
     @inline(__always)
-    mutating func candidate(from document: UInt32) -> UInt32 {
-        var document = document
+    mutating func candidate(
+        from document: UInt32, below limit: UInt32 = PostingsCursor.end
+    ) -> UInt32 {
+        var document = spans.refused.contains(document) ? spans.refused.upperBound : document
         while true {
             while range < ranges.count, ranges[range].upperBound <= document { range &+= 1 }
             if range >= ranges.count { return PostingsCursor.end }
             document = max(document, ranges[range].lowerBound)
-            let highest = reader.blockMaxTime(of: document)
-            let lowest = reader.blockMinTime(of: document)
-            if highest >= low, lowest <= high { return document }
-            if lowest <= high, highest >= requestLow { hasSkipped = true }
-            document = (document | 127) &+ 1
+            if document >= limit { return PostingsCursor.end }
+            let stop = min(limit, ranges[range].upperBound)
+            repeat {
+                let highest = reader.blockMaxTime(of: document)
+                let lowest = reader.blockMinTime(of: document)
+                if highest >= low, lowest <= high { return document }
+                if lowest <= high, highest >= requestLow { hasSkipped = true }
+                document = (document | 127) &+ 1
+            } while document < stop
         }
     }
 
@@ -109,6 +136,7 @@ struct DocumentFilter {
     @inline(__always)
     mutating func passes(_ document: UInt32) -> Bool {
         if flags != 0, reader.flags(document) & flags != flags { return false }
+        if let senders, !Self.contains(senders, reader.senderIndex(document)) { return false }
         if low > reader.blockMinTime(of: document) || high < reader.blockMaxTime(of: document) {
             let time = reader.time(document)
             if time < low || time > high {
@@ -116,21 +144,13 @@ struct DocumentFilter {
                 return false
             }
         }
-        if let senders {
-            let sender = reader.senderIndex(document)
-            if senders.count == 1 { return senders[0] == sender }
-            return Self.contains(senders, sender)
-        }
-        return true
+        return spans.admits(document, in: reader)
     }
 
+    @inline(__always)
     private static func contains(_ sorted: [UInt64], _ number: UInt64) -> Bool {
-        var low = 0
-        var high = sorted.count
-        while low < high {
-            let middle = (low + high) / 2
-            if sorted[middle] < number { low = middle + 1 } else { high = middle }
-        }
-        return low < sorted.count && sorted[low] == number
+        if sorted.count == 1 { return sorted[0] == number }
+        let index = SegmentReader.lowerIndex(sorted.count, from: 0) { sorted[$0] < number }
+        return index < sorted.count && sorted[index] == number
     }
 }

@@ -52,8 +52,15 @@ package struct SearchSpan: Equatable, Sendable {
 package struct SearchFilter: Equatable, Sendable {
     /// Conversations it may be of, ascending, each once; nil: any.
     package var conversations: [SearchID]? {
-        didSet { conversations = conversations.map(Self.ordered) }
+        get { conversationSpans?.map(\.conversation) }
+        set {
+            conversationSpans = newValue.map(Self.ordered)?.map {
+                SearchSpan(conversation: $0, seqs: 0...UInt64.max)
+            }
+        }
     }
+    /// The same in the form in which segments are asked.
+    private(set) var conversationSpans: [SearchSpan]?
     /// Stretches of conversations it may be of, ascending and apart; nil: any.
     package var spans: [SearchSpan]? {
         didSet { precondition(Self.areOrdered(spans), "stretches ascend and are apart") }
@@ -72,10 +79,10 @@ package struct SearchFilter: Equatable, Sendable {
         conversations: [SearchID]? = nil, senders: [SearchID]? = nil,
         times: ClosedRange<UInt64> = 0...UInt64.max, flags: DocumentFlags = []
     ) {
-        self.conversations = conversations.map(Self.ordered)
         self.senders = senders.map(Self.ordered)
         self.times = times
         self.flags = flags
+        self.conversations = conversations
     }
 
     private static func areOrdered(_ spans: [SearchSpan]?) -> Bool {

@@ -85,7 +85,8 @@ private struct Search {
         _ index: Int, _ expression: SearchExpression, _ terms: SegmentTerms?
     ) throws(SearchError) {
         var matcher = try SegmentPlanner.matcher(
-            parts[index], expression, request.filter, terms, &budget)
+            parts[index], expression, request.filter, terms,
+            stopsEarly: after == nil && !top.wantsNone, &budget)
         if let after, after.score == 0 { matcher.filter.lower(to: after.time) }
         if let worst = top.worst { matcher.filter.raise(to: worst.time) }
         if !matcher.isEmpty, !matcher.filter.passesNone { newest(index, &matcher) }
@@ -98,7 +99,9 @@ private struct Search {
     private mutating func newest(_ part: Int, _ matcher: inout SegmentMatcher) {
         let reader = parts[part].reader
         let end = UInt32(reader.documentCount)
-        if matcher.leadCount <= Self.windowDocuments {
+        // A window's newest document is seldom one sender's, so its order helps less there.
+        let few = (matcher.senderList == nil ? 1 : 4) * Self.windowDocuments
+        if matcher.leadCount <= few {
             scanTailFirst(part, &matcher, 0..<end)
             return
         }
@@ -109,9 +112,10 @@ private struct Search {
             }
             let limit = min(end, window.start + UInt32(Self.windowDocuments))
             matcher.filter.rewind(to: window.start)
-            if matcher.filter.candidate(from: window.start) >= limit { continue }
-            matcher.rewind(to: window.start)
-            scanTailFirst(part, &matcher, window.start..<limit)
+            let start = matcher.filter.candidate(from: window.start, below: limit)
+            if start >= limit { continue }
+            matcher.rewind(to: start)
+            scanTailFirst(part, &matcher, start..<limit)
         }
     }
 
@@ -234,10 +238,7 @@ private struct Search {
         var matcher = try SegmentPlanner.follower(
             parts[index], single.others, request.filter, relevance.terms[index], &budget)
         if matcher.isEmpty { return }
-        // Of a word's documents few are decoded, of a list all are asked about.
-        if let led = try ledMatcher(index, single.spelled, relevance, matcher, cost: 8) {
-            return try rankedMatches(index, led, relevance)
-        }
+        if try rankedByLists(index, relevance, &matcher) { return }
         var search = RankedWord(postings, relevance, matcher, limit: request.limit)
         try offer(index, &search, &matcher)
     }
@@ -246,16 +247,11 @@ private struct Search {
         _ index: Int, _ relevance: Relevance
     ) throws(SearchError) {
         let part = parts[index]
-        var matcher = try SegmentPlanner.follower(part, [], request.filter, nil, &budget)
+        var matcher = try SegmentPlanner.follower(
+            part, [], request.filter, relevance.terms[index], &budget)
         if matcher.isEmpty { return }
-        let isWindowed = WindowedUnion.isWorth(relevance, index, part.reader, matcher.filter)
-        // Asking all words about a document of a list is about as much as a posting of a union;
-        // windows take half of it.
-        let cost = relevance.words.count * (isWindowed ? 2 : 1)
-        if let led = try ledMatcher(index, request.expression, relevance, matcher, cost: cost) {
-            return try rankedMatches(index, led, relevance)
-        }
-        if isWindowed {
+        if try rankedByLists(index, relevance, &matcher) { return }
+        if WindowedUnion.isWorth(relevance, index, part.reader, matcher.filter) {
             var union = WindowedUnion(relevance, index, part.reader)
             try offer(index, &union, &matcher)
         } else {
@@ -264,15 +260,17 @@ private struct Search {
         }
     }
 
-    /// A matcher that lists of senders or flags lead, when that costs less than the words.
-    private mutating func ledMatcher(
-        _ index: Int, _ expression: SearchExpression, _ relevance: Relevance,
-        _ follower: SegmentMatcher, cost: Int
-    ) throws(SearchError) -> SegmentMatcher? {
-        if relevance.postings < SegmentPlanner.worthwhile { return nil }
-        if follower.filter.flags == 0, follower.filter.senders == nil { return nil }
-        return try SegmentPlanner.ledMatcher(
-            parts[index], expression, request.filter, relevance.terms[index], cost: cost, &budget)
+    /// Ranks the documents of the filter's senders or flag; false if the words had better lead.
+    private mutating func rankedByLists(
+        _ index: Int, _ relevance: Relevance, _ matcher: inout SegmentMatcher
+    ) throws(SearchError) -> Bool {
+        let (reader, terms) = (parts[index].reader, relevance.terms[index])
+        guard let lists = try SegmentPlanner.rankedLists(matcher.filter, terms, reader) else {
+            return false
+        }
+        var search = RankedFilterLists(lists, relevance, index, reader)
+        try offer(index, &search, &matcher)
+        return true
     }
 
     private mutating func rankedMatches(

@@ -2,11 +2,10 @@
 ///
 /// The simple version: one set per part of the expression, all intersected. Here the words that
 /// must all be there lead: their cursors leap over each other, so that the rarest decides how much
-/// is read. Of a group of words one must be there; together they lead like one word. Lists of
-/// senders and flags lead as words do, where they are short. All else (wide prefixes, exclusions,
-/// nested expressions) is a bitmap or a cursor that is asked about the documents on which the
-/// leaders agree; deaths, filters and, last because they cost most, phrases are checked for those
-/// that are left.
+/// is read. Lists of
+/// senders and flags lead as words do, where they are short. Groups are asked about the documents
+/// on which the leaders agree; exclusions, deaths, filters and, last because they cost most,
+/// phrases are checked for those that are left.
 struct SegmentMatcher {
     /// Work left for the whole search, shared by the matchers one after the other.
     struct Budget {
@@ -18,15 +17,15 @@ struct SegmentMatcher {
     var filter: DocumentFilter
     /// Words, and flags, that must be there, rarest first.
     var cursors: [PostingsCursor] = []
-    /// Sets that must hold the document.
-    var required: [DocumentBitmap] = []
-    /// Sets that must not.
+    /// Sets that must not hold the document.
     var excluded: [DocumentBitmap] = []
     /// Words, senders and flags that must not be there.
     var excludedCursors: [PostingsCursor] = []
-    /// Of each group one word, or one sender, must be there.
-    var groups: [[PostingsCursor]] = []
+    /// Of each group one word, one sender or one nested expression must be there.
+    var groups: [ListGroup] = []
     var phrases: [PhraseMatcher] = []
+    /// The list among the ``cursors`` that is a sender's.
+    var senderList: UnsafeRawPointer?
     /// True when lists of senders or flags lead.
     var isLedByFilter = false
     /// True when some part cannot match in this segment.
@@ -47,9 +46,7 @@ struct SegmentMatcher {
     /// An upper bound of how many match, in documents to look at.
     var leadCount: Int {
         let rarest = cursors.reduce(filter.span) { min($0, $1.documents) }
-        return groups.reduce(rarest) { least, group in
-            min(least, group.reduce(0) { $0 + $1.documents })
-        }
+        return groups.reduce(rarest) { min($0, $1.documents) }
     }
 
     /// The next match at or above `start` and below `limit`, or ``PostingsCursor/end``. Starts
@@ -65,46 +62,35 @@ struct SegmentMatcher {
     }
 
     /// The next document at or above `start` and below `limit` that is left to be accepted: leaders
-    /// and required sets agree on it, and it is in a stretch that may pass the filter.
+    /// and groups agree on it, and it is in a stretch that may pass the filter.
     mutating func agreed(
         from start: UInt32, below limit: UInt32, _ budget: inout Budget
     ) -> UInt32 {
         if isEmpty || start >= limit { return PostingsCursor.end }
-        var document = filter.candidate(from: start)
+        var document = filter.candidate(from: start, below: limit)
         while document < limit {
             budget.left &-= 1
             if budget.isSpent { break }
-            document = agree(from: document)
-            if document >= limit { break }
-            let candidate = filter.candidate(from: document)
-            if candidate == document { return document }
-            document = candidate
+            let led = lead(from: document, below: limit)
+            if led >= limit { break }
+            // The filter comes before the groups, which may decode a block of each of their lists.
+            if led != document { document = filter.candidate(from: led, below: limit) }
+            if led != document { continue }
+            let wanted = groups.isEmpty ? document : follow(document)
+            if wanted == document { return document }
+            if wanted >= limit { break }
+            document = filter.candidate(from: wanted, below: limit)
         }
         return PostingsCursor.end
     }
 
-    /// The first document at or above `start` on which leaders and required sets agree.
+    /// The first document at or above `start` that all leaders have, or any at or above `limit`.
     @inline(__always)
-    private mutating func agree(from start: UInt32) -> UInt32 {
-        var document = start
-        while true {
-            document = lead(from: document)
-            if document == PostingsCursor.end || groups.isEmpty && required.isEmpty {
-                return document
-            }
-            let wanted = follow(document)
-            if wanted == document { return document }
-            document = wanted
-        }
-    }
-
-    /// The first document at or above `start` that all leading words have.
-    @inline(__always)
-    private mutating func lead(from start: UInt32) -> UInt32 {
+    private mutating func lead(from start: UInt32, below limit: UInt32) -> UInt32 {
         cursors.withUnsafeMutableBufferPointer { cursors in
             var document = start
             if cursors.isEmpty { return document }
-            while true {
+            while document < limit {
                 cursors[0].advance(to: document)
                 document = cursors[0].document
                 var index = 1
@@ -113,37 +99,23 @@ struct SegmentMatcher {
                     if cursors[index].document != document { break }
                     index &+= 1
                 }
-                if index == cursors.count { return document }
+                if index == cursors.count { break }
                 document = cursors[index].document
             }
+            return document
         }
     }
 
-    /// `document` when groups and required sets have it; otherwise the next that they may have.
+    /// `document` when all groups have it; otherwise the next that they may have.
     private mutating func follow(_ document: UInt32) -> UInt32 {
-        for group in groups.indices {
-            let nearest = nearest(group, document)
+        for index in groups.indices {
+            let nearest = groups[index].next(from: document)
             if nearest != document { return nearest }
-        }
-        for index in required.indices where !required[index].contains(document) {
-            return required[index].next(from: document)
         }
         return document
     }
 
-    /// The first document at or above `document` that has a word of a group.
-    private mutating func nearest(_ group: Int, _ document: UInt32) -> UInt32 {
-        var nearest = PostingsCursor.end
-        for index in groups[group].indices {
-            groups[group][index].advance(to: document)
-            let found = groups[group][index].document
-            if found == document { return document }
-            nearest = min(nearest, found)
-        }
-        return nearest
-    }
-
-    /// All that is asked of a document besides the leaders and the required sets.
+    /// All that is asked of a document besides the leaders and the groups.
     @inline(__always)
     mutating func accepts(_ document: UInt32) -> Bool {
         if !countsDead, part.dead.contains(document) { return false }
@@ -164,9 +136,7 @@ struct SegmentMatcher {
         filter.rewind(to: document)
         for index in cursors.indices { cursors[index].rewind(to: document) }
         for index in excludedCursors.indices { excludedCursors[index].rewind(to: document) }
-        for group in groups.indices {
-            for index in groups[group].indices { groups[group][index].rewind(to: document) }
-        }
+        for index in groups.indices { groups[index].rewind(to: document) }
         for index in phrases.indices { phrases[index].rewind(to: document) }
     }
 
@@ -174,7 +144,7 @@ struct SegmentMatcher {
     mutating func settle(_ budget: inout Budget) throws(SearchError) {
         settle(cursors, &budget)
         settle(excludedCursors, &budget)
-        for group in groups { settle(group, &budget) }
+        for group in groups { settle(group.cursors, &budget) }
         for phrase in phrases { settle(phrase.endings, &budget) }
         if isCorrupt { throw part.reader.corruptLists }
     }

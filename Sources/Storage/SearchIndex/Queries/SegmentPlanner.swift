@@ -8,10 +8,12 @@ struct SegmentPlanner {
     static let depthMax = 32
     /// Words that may lead together.
     static let groupWordsMax = 16
+    /// Of a shorter list a cursor decodes nearly all, however little it is asked.
+    private static let askedDocumentsMin: Int = 4 * BitPacking.laneNumbers
 
     var reader: SegmentReader { part.reader }
-    /// Set when only a matcher that lists of a filter lead is wanted: see ``ledMatcher``.
-    private var ledCost: Int?
+    /// True when the search ends once it has the newest matches, so that it asks about few others.
+    private var stopsEarly: Bool = false
 
     /// What is looked up when all else is known.
     private struct Late {
@@ -32,36 +34,24 @@ struct SegmentPlanner {
     /// A matcher of the living documents that are like `expression` and pass `filter`.
     static func matcher(
         _ part: SearchSnapshot.Part, _ expression: SearchExpression, _ filter: SearchFilter,
-        _ terms: SegmentTerms?, _ budget: inout SegmentMatcher.Budget
+        _ terms: SegmentTerms?, stopsEarly: Bool = false, _ budget: inout SegmentMatcher.Budget
     ) throws(SearchError) -> SegmentMatcher {
         var planner = SegmentPlanner(part, terms, budget)
+        planner.stopsEarly = stopsEarly
         let matcher = try planner.matcher(expression, filter)
         budget = planner.budget
         return matcher
-    }
-
-    /// The same, led by lists of senders or flags; nil when that is not worth it. A document of a
-    /// list costs as much as `cost` that are found by their words.
-    static func ledMatcher(
-        _ part: SearchSnapshot.Part, _ expression: SearchExpression, _ filter: SearchFilter,
-        _ terms: SegmentTerms?, cost: Int, _ budget: inout SegmentMatcher.Budget
-    ) throws(SearchError) -> SegmentMatcher? {
-        var planner = SegmentPlanner(part, terms, budget)
-        planner.ledCost = cost
-        let matcher = try planner.matcher(expression, filter)
-        budget = planner.budget
-        return matcher.isLedByFilter ? matcher : nil
     }
 
     /// A matcher of what is said of documents that are found by other means: nothing leads it, and
     /// ``SegmentMatcher/accepts(_:)`` says all. Of the parts none asks for a word.
     static func follower(
         _ part: SearchSnapshot.Part, _ parts: [SearchExpression], _ filter: SearchFilter,
-        _ terms: SegmentTerms?, _ budget: inout SegmentMatcher.Budget
+        _ terms: SegmentTerms, _ budget: inout SegmentMatcher.Budget
     ) throws(SearchError) -> SegmentMatcher {
         var planner = SegmentPlanner(part, terms, budget)
         var matcher = SegmentMatcher(part)
-        matcher.filter.narrow(filter)
+        matcher.filter.narrow(filter, candidates: terms.documents, readable: terms.readable)
         var late = Late()
         try planner.require(.all(parts), in: &matcher, &late, depth: 0)
         planner.finish(&matcher)
@@ -81,7 +71,11 @@ struct SegmentPlanner {
     private func finish(_ matcher: inout SegmentMatcher) {
         if matcher.filter.passesNone { matcher.isEmpty = true }
         if matcher.cursors.count > 1 {
-            matcher.cursors.sort { $0.documents < $1.documents }
+            let sender = matcher.senderList
+            func cost(_ cursor: PostingsCursor) -> Int {
+                cursor.list == sender ? cursor.documents / Self.senderRun : cursor.documents
+            }
+            matcher.cursors.sort { cost($0) < cost($1) }
         }
         for index in matcher.phrases.indices { matcher.phrases[index].resolve(matcher.cursors) }
     }
@@ -112,14 +106,16 @@ struct SegmentPlanner {
         }
         if matcher.isEmpty { return }
         // Rights may name thousands of conversations, so a segment without the words skips them.
-        if let filter { matcher.filter.narrow(filter) }
         let rarest = late.unions.reduce(matcher.leadCount) { min($0, Self.documents($1)) }
-        try lead(&matcher, rarest: rarest, cost: depth == 0 ? ledCost ?? 1 : 1)
-        if ledCost != nil, depth == 0, !matcher.isLedByFilter { return }
-        for union in late.unions { try requireOne(of: union, in: &matcher) }
+        if let filter {
+            matcher.filter.narrow(filter, candidates: rarest, readable: terms?.readable)
+        }
+        try lead(&matcher, rarest: min(rarest, matcher.filter.span))
+        let asksFew = depth == 0 && stopsEarly && matcher.filter.reachesNewest
+        for union in late.unions { try requireOne(of: union, in: &matcher, asksFew: asksFew) }
     }
 
-    private static func documents(_ union: [TermPostings]) -> Int {
+    static func documents(_ union: [TermPostings]) -> Int {
         union.reduce(0) { $0 + $1.documents }
     }
 
@@ -151,7 +147,10 @@ struct SegmentPlanner {
             } else if let found = try words(of: parts) {
                 late.unions.append(found)
             } else {
-                matcher.required.append(try union(parts, depth: depth + 1))
+                let bitmap = try union(parts, depth: depth + 1)
+                matcher.groups.append(
+                    ListGroup(
+                        asking: [], besides: bitmap, documents: reader.documentCount, in: reader))
             }
         case .not(.word(let word)):
             if let postings = try find(word) {
@@ -236,28 +235,32 @@ struct SegmentPlanner {
         return found
     }
 
-    /// Requires one of several words: as a group, when they are few or when few documents are left
-    /// to ask about; otherwise by a set of all their documents.
+    /// Requires one of several words. Their lists are asked one by one when they are few, or when
+    /// hardly any document is left to ask about. Otherwise they are read into a bitmap, except for
+    /// the longest, if reading those would cost more than asking them.
     private mutating func requireOne(
-        of found: [TermPostings], in matcher: inout SegmentMatcher
+        of found: [TermPostings], in matcher: inout SegmentMatcher, asksFew: Bool
     ) throws(SearchError) {
-        if found.isEmpty {
-            matcher.isEmpty = true
-        } else if found.count == 1 {
-            lead(found[0], in: &matcher)
-        } else {
-            let all = Self.documents(found)
-            let left = matcher.leadCount
-            if found.count <= Self.groupWordsMax || found.count * (left + 2) < all / 64 {
-                matcher.groups.append(found.map { PostingsCursor($0, in: reader) })
-            } else {
-                var bitmap = DocumentBitmap(documents: reader.documentCount)
-                for postings in found where !budget.isSpent {
-                    try add(postings, to: &bitmap, matcher.filter.hull)
-                }
-                matcher.required.append(bitmap)
-            }
+        guard found.count > 1 else {
+            if let only = found.first { lead(only, in: &matcher) } else { matcher.isEmpty = true }
+            return
         }
+        let (all, left) = (Self.documents(found), matcher.leadCount)
+        if found.count <= Self.groupWordsMax || found.count * (left + 2) < all / 64 {
+            matcher.groups.append(ListGroup(asking: found, documents: all, in: reader))
+            return
+        }
+        var asked: [TermPostings] = []
+        if asksFew || left * Self.groupWordsMax < all {
+            let long = found.filter { $0.documents >= Self.askedDocumentsMin }
+            asked = Array(long.sorted { $0.documents > $1.documents }.prefix(Self.groupWordsMax))
+        }
+        var bitmap = DocumentBitmap(documents: reader.documentCount)
+        for postings in found
+        where !budget.isSpent && !asked.contains(where: { $0.list == postings.list }) {
+            try add(postings, to: &bitmap, matcher.filter.hull)
+        }
+        matcher.groups.append(ListGroup(asking: asked, besides: bitmap, documents: all, in: reader))
     }
 
     private mutating func add(

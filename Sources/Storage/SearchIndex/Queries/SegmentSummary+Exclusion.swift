@@ -25,10 +25,7 @@ extension SegmentSummary {
 
     private func mayMatch(_ filter: SearchFilter) -> Bool {
         if filter.times.lowerBound > maxTime || filter.times.upperBound < minTime { return false }
-        if let wanted = filter.conversations, !wanted.contains(where: conversations.mayHave) {
-            return false
-        }
-        return mayHave(filter.spans)
+        return mayHave(filter.conversationSpans) && mayHave(filter.spans)
     }
 
     /// False: the segment has nothing of these stretches.

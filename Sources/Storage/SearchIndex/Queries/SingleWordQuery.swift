@@ -7,8 +7,6 @@ struct SingleWordQuery {
     /// What is asked besides: exclusions and filters.
     private(set) var others: [SearchExpression] = []
 
-    /// The word itself, also when other words are enough.
-    var spelled: SearchExpression { .all([.word(word)] + others) }
     /// What matches without having the word; nil if nothing does.
     var otherwise: SearchExpression? { wider.map { .all([$0, .not(.word(word))] + others) } }
 

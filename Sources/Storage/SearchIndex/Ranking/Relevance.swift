@@ -27,8 +27,6 @@ final class Relevance {
     let isEmpty: Bool
     /// k1 * (1 - b + b * length / average) for each LengthCode; none when ``isEmpty``.
     let norms: [Double]
-    /// Documents that the words have, each word's by itself.
-    let postings: Int
     private let counted: (documents: Double, length: Double, counts: [Double])
 
     /// - Parameters:
@@ -53,7 +51,7 @@ final class Relevance {
             let isWhole = ranges.count == 1 && ranges[0] == all
             documents += Double(ranges.reduce(0) { $0 + $1.count })
             length += Double(isWhole ? reader.words : Self.words(of: ranges, reader, &budget))
-            let found = try SegmentTerms(ranges.isEmpty ? [] : words, in: reader)
+            let found = try SegmentTerms(ranges.isEmpty ? [] : words, in: reader, readable: ranges)
             terms.append(found)
             for (index, postings) in found.postings.enumerated() where !budget.isSpent {
                 guard let postings else { continue }
@@ -64,7 +62,6 @@ final class Relevance {
                 counts[index] += Double(count)
             }
         }
-        postings = Int(counts.reduce(0, +))
         counted = (documents, length, counts)
         if let shared {
             (documents, length) = (Double(shared.documents), Double(shared.length))
@@ -98,11 +95,10 @@ final class Relevance {
         of ranges: [Range<UInt32>], _ reader: SegmentReader,
         _ budget: inout SegmentMatcher.Budget
     ) -> UInt64 {
+        let (lengths, codes) = (LengthCode.lengths, reader.lengths)
         var sum: UInt64 = 0
         for range in ranges where !budget.isSpent {
-            for document in range {
-                sum += UInt64(LengthCode.lengths[Int(reader.lengths[Int(document)])])
-            }
+            for document in range { sum &+= UInt64(lengths[Int(codes[Int(document)])]) }
             budget.left -= range.count
         }
         return sum
@@ -167,9 +163,14 @@ struct SegmentTerms {
     let words: [[UInt8]]
     /// Of each word its list, if the segment has one.
     let postings: [TermPostings?]
+    /// The documents of the request's spans.
+    let readable: [Range<UInt32>]
 
-    init(_ words: [[UInt8]], in reader: SegmentReader) throws(SearchError) {
+    init(
+        _ words: [[UInt8]], in reader: SegmentReader, readable: [Range<UInt32>]
+    ) throws(SearchError) {
         self.words = words
+        self.readable = readable
         var postings: [TermPostings?] = []
         for word in words { postings.append(try reader.find(term: word)) }
         self.postings = postings
@@ -177,6 +178,9 @@ struct SegmentTerms {
 
     /// True when the segment has none of the words.
     var isEmpty: Bool { postings.allSatisfy { $0 == nil } }
+
+    /// Documents that the words have, each word's by itself.
+    var documents: Int { postings.reduce(0) { $0 + ($1?.documents ?? 0) } }
 
     /// The list of a word, looked up when it is none of these.
     func find(_ word: [UInt8], in reader: SegmentReader) throws(SearchError) -> TermPostings? {

@@ -91,7 +91,7 @@ struct TopHits {
         var place = start
         while true {
             var worst = place
-            for child in [2 * place + 1, 2 * place + 2]
+            for child in 2 * place + 1...2 * place + 2
             where child < heap.count && precedes(heap[worst], heap[child]) {
                 worst = child
             }

@@ -44,7 +44,7 @@ struct WindowedUnion: RankedSearch {
         _ relevance: Relevance, _ part: Int, _ reader: SegmentReader, _ filter: DocumentFilter
     ) -> Bool {
         if filter.span < reader.documentCount / 2 || relevance.words.count > 256 { return false }
-        let postings = relevance.terms[part].postings.reduce(0) { $0 + ($1?.documents ?? 0) }
+        let postings = relevance.terms[part].documents
         return relevance.words.count > 2 && postings > reader.documentCount / 4
     }
 

@@ -113,9 +113,9 @@ extension SegmentReader {
                     .loadUnaligned(fromByteOffset: 24, as: UInt32.self))
     }
 
-    /// The conversation of a document.
-    func conversationIndex(of document: UInt32) -> Int {
-        Self.lastIndex(conversationCount) { self.firstDocument($0) <= Int(document) }
+    /// The conversation of a document, which is not below `start`.
+    func conversationIndex(of document: UInt32, from start: Int = 0) -> Int {
+        Self.lowerIndex(conversationCount, from: start) { firstDocument($0) <= Int(document) } - 1
     }
 
     /// The first conversation from `start` on that is not below `id`.
@@ -124,11 +124,10 @@ extension SegmentReader {
     }
 
     /// The first index from `start` on for which `isBelow`, true up to some index, is not; `count`
-    /// when there is none. Cheap when it is near.
-    private static func lowerIndex(
-        _ count: Int, from start: Int, _ isBelow: (Int) -> Bool
-    ) -> Int {
-        var step = 1
+    /// when there is none. Cheap when it is near, unless `start` is 0, which is no hint.
+    @inline(__always)
+    static func lowerIndex(_ count: Int, from start: Int, _ isBelow: (Int) -> Bool) -> Int {
+        var step = start == 0 ? count + 1 : 1
         var low = start
         while low + step <= count, isBelow(low + step - 1) {
             low += step
@@ -177,20 +176,8 @@ extension SegmentReader {
 
     /// The number of a sender, if the segment has one.
     func senderIndex(_ id: SearchID) -> Int? {
-        if senderCount == 0 { return nil }
-        let index = Self.lastIndex(senderCount) { !(id < self.sender($0)) }
-        return sender(index) == id ? index : nil
-    }
-
-    /// The last index below `count` for which `holds`, which is true up to some index; 0 when none.
-    private static func lastIndex(_ count: Int, _ holds: (Int) -> Bool) -> Int {
-        var low = 0
-        var high = count - 1
-        while low < high {
-            let middle = (low + high + 1) / 2
-            if holds(middle) { low = middle } else { high = middle - 1 }
-        }
-        return low
+        let index = Self.lowerIndex(senderCount, from: 0) { sender($0) < id }
+        return index < senderCount && sender(index) == id ? index : nil
     }
 
     // MARK: Keys
@@ -229,7 +216,7 @@ extension SegmentReader {
     /// The documents of a stretch of a conversation.
     func documents(of index: Int, seqs: ClosedRange<UInt64>) -> Range<UInt32> {
         let start =
-            seqs.lowerBound == 0
+            seqs.lowerBound <= firstSeq(index)
             ? firstDocument(index) : lowerDocument(seqs.lowerBound, conversation: index)
         let end =
             seqs.upperBound == .max
