@@ -52,6 +52,19 @@ package struct ByteWriter: Sendable {
         }
     }
 
+    /// Appends the fields that `fill` writes, which may take up to `count` bytes.
+    @inlinable @inline(__always)
+    package mutating func write(atMost count: Int, _ fill: (inout ByteRoom) -> Void) {
+        storage.append(addingCapacity: count) { span in
+            span.withUnsafeMutableBufferPointer { memory, filled in
+                var room = ByteRoom(
+                    UnsafeMutableRawBufferPointer(start: memory.baseAddress, count: count))
+                fill(&room)
+                filled = room.count
+            }
+        }
+    }
+
     /// Appends one byte.
     @inlinable package mutating func write(_ value: UInt8) {
         storage.append(value)
@@ -62,23 +75,18 @@ package struct ByteWriter: Sendable {
     @specialized(where Value == UInt32)
     @specialized(where Value == UInt16)
     package mutating func write<Value: FixedWidthInteger & BitwiseCopyable>(fixed value: Value) {
-        append(count: MemoryLayout<Value>.size) {
-            $0.storeBytes(of: value.littleEndian, as: Value.self)
-        }
+        write(atMost: MemoryLayout<Value>.size) { $0.write(fixed: value) }
     }
 
     /// Appends two words, each big endian.
     package mutating func write(high: UInt64, low: UInt64) {
-        append(count: 16) {
-            $0.storeBytes(of: high.bigEndian, as: UInt64.self)
-            $0.storeBytes(of: low.bigEndian, toByteOffset: 8, as: UInt64.self)
-        }
+        write(atMost: 16) { $0.write(high: high, low: low) }
     }
 
     /// Appends an unsigned LEB128 varint of 1…10 bytes.
     package mutating func write(varint value: UInt64) {
         if value < 0x80 { return storage.append(UInt8(value)) }
-        append(count: Self.varintBytes(value)) { Self.store(varint: value, in: $0) }
+        write(atMost: ByteRoom.bytes(varint: value)) { $0.write(varint: value) }
     }
 
     /// Appends bytes as they are.
@@ -93,7 +101,7 @@ package struct ByteWriter: Sendable {
 
     /// Appends bytes as they are.
     package mutating func write(raw source: UnsafeRawBufferPointer) {
-        append(count: source.count) { $0.copyMemory(from: source) }
+        write(atMost: source.count) { $0.write(raw: source) }
     }
 
     /// Appends a varint length, then the bytes.
@@ -109,11 +117,7 @@ package struct ByteWriter: Sendable {
 
     /// Appends a varint length, then the bytes.
     package mutating func write(prefixed source: UnsafeRawBufferPointer) {
-        let lengthBytes = Self.varintBytes(UInt64(source.count))
-        append(count: lengthBytes + source.count) { room in
-            Self.store(varint: UInt64(source.count), in: room)
-            UnsafeMutableRawBufferPointer(rebasing: room[lengthBytes...]).copyMemory(from: source)
-        }
+        write(atMost: ByteRoom.bytes(prefixed: source.count)) { $0.write(prefixed: source) }
     }
 
     /// Appends bytes as they are.
@@ -136,27 +140,14 @@ package struct ByteWriter: Sendable {
     package mutating func prefixLength(from start: Int) {
         precondition((0...count).contains(start), "the start lies in what was written")
         let length = count - start
-        let lengthBytes = Self.varintBytes(UInt64(length))
+        let lengthBytes = ByteRoom.bytes(varint: UInt64(length))
         for _ in 0..<lengthBytes { storage.append(0) }
         storage.withUnsafeMutableBytes { all in
             let part = UnsafeMutableRawBufferPointer(rebasing: all[start...])
             UnsafeMutableRawBufferPointer(rebasing: part[lengthBytes...])
                 .copyMemory(from: UnsafeRawBufferPointer(rebasing: part[..<length]))
-            Self.store(varint: UInt64(length), in: part)
+            var room = ByteRoom(part)
+            room.write(varint: UInt64(length))
         }
-    }
-
-    private static func varintBytes(_ value: UInt64) -> Int {
-        (70 - (value | 1).leadingZeroBitCount) / 7
-    }
-
-    @inline(__always)
-    private static func store(varint value: UInt64, in room: UnsafeMutableRawBufferPointer) {
-        var (rest, index) = (value, 0)
-        while rest >= 0x80 {
-            room[index] = UInt8(truncatingIfNeeded: rest) | 0x80
-            (rest, index) = (rest >> 7, index &+ 1)
-        }
-        room[index] = UInt8(truncatingIfNeeded: rest)
     }
 }

@@ -35,6 +35,12 @@ extension ByteWriter {
     }
 }
 
+extension ByteRoom {
+    /// Appends the 16 bytes of an identifier.
+    @inline(__always)
+    mutating func write<Kind>(id: Identifier<Kind>) { write(high: id.high, low: id.low) }
+}
+
 extension ByteReader {
     /// Takes the 16 bytes of an identifier.
     package mutating func readID<Kind>(

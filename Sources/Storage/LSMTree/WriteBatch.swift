@@ -48,8 +48,7 @@ package struct WriteBatch: Sendable {
         _ keyspace: Keyspace, key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer
     ) {
         precondition(value.count <= TreeOptions.valueBytesMax, "value too long")
-        begin(.put, keyspace, key)
-        writer.write(prefixed: value)
+        add(.put, keyspace, key, value)
     }
 
     /// Removes `key`, which need not exist.
@@ -64,7 +63,7 @@ package struct WriteBatch: Sendable {
 
     /// Removes `key`, which need not exist.
     package mutating func delete(_ keyspace: Keyspace, key: UnsafeRawBufferPointer) {
-        begin(.delete, keyspace, key)
+        add(.delete, keyspace, key, nil)
     }
 
     /// Removes every key in `lower ..< upper`; nothing when the range is empty.
@@ -82,9 +81,8 @@ package struct WriteBatch: Sendable {
     ) {
         guard KeyOrder.compare(lower, upper) < 0 else { return }
         precondition(upper.count <= TreeOptions.keyBytesMax, "key too long")
-        begin(.rangeDelete, keyspace, lower)
+        add(.rangeDelete, keyspace, lower, upper)
         rangeDeletes += 1
-        writer.write(prefixed: upper)
     }
 
     /// Adds all rows of `other` after those here.
@@ -95,7 +93,9 @@ package struct WriteBatch: Sendable {
     }
 
     /// The checksum of the flat form, for a state hash.
-    package func checksum(seed: UInt64) -> UInt64 { Checksum.xxh3(bytes, seed: seed) }
+    package func checksum(seed: UInt64) -> UInt64 {
+        bytes.withUnsafeBytes { Checksum.xxh3(long: $0, seed: seed) }
+    }
 
     /// The flat form.
     package func withBytes<Result, Failure: Error>(
@@ -144,13 +144,19 @@ package struct WriteBatch: Sendable {
         }
     }
 
-    private mutating func begin(
-        _ kind: Kind, _ keyspace: Keyspace, _ key: UnsafeRawBufferPointer
+    @inline(__always)
+    private mutating func add(
+        _ kind: Kind, _ keyspace: Keyspace, _ key: UnsafeRawBufferPointer,
+        _ value: UnsafeRawBufferPointer?
     ) {
         precondition(key.count <= TreeOptions.keyBytesMax, "key too long")
-        writer.write(kind.rawValue)
-        writer.write(keyspace.rawValue)
-        writer.write(prefixed: key)
+        let valueBytes = value.map { ByteRoom.bytes(prefixed: $0.count) } ?? 0
+        writer.write(atMost: 2 + ByteRoom.bytes(prefixed: key.count) + valueBytes) { room in
+            room.write(kind.rawValue)
+            room.write(keyspace.rawValue)
+            room.write(prefixed: key)
+            if let value { room.write(prefixed: value) }
+        }
         count += 1
     }
 

@@ -93,13 +93,15 @@ extension MarkRow {
     }
 
     func write(to writer: inout ByteWriter) {
-        writer.write(varint: delivered)
-        writer.write(varint: read)
-        writer.write(varint: readM)
         let hasReplies = ownReplies > 0 || threads != nil
-        if own > 0 || turn > 0 || hasReplies { writer.write(varint: own) }
-        if turn > 0 || hasReplies { writer.write(varint: turn) }
-        if hasReplies { writer.write(varint: ownReplies) }
+        writer.write(atMost: 6 * ByteRoom.varintBytesMax) { room in
+            room.write(varint: delivered)
+            room.write(varint: read)
+            room.write(varint: readM)
+            if own > 0 || turn > 0 || hasReplies { room.write(varint: own) }
+            if turn > 0 || hasReplies { room.write(varint: turn) }
+            if hasReplies { room.write(varint: ownReplies) }
+        }
         guard let threads else { return }
         writer.write(varint: threads.read)
         writer.write(varint: threads.followed.settled)

@@ -49,17 +49,19 @@ extension DedupRow {
     }
 
     func write(to writer: inout ByteWriter) {
-        writer.write(fixed: expiryMs)
-        writer.write(isShort ? Self.shortVersion : RowFormat.version)
-        writer.write(varint: seq)
-        guard isShort else {
-            writer.write(varint: m)
-            writer.write(varint: atMs)
-            return writer.write(fixed: contentHash)
+        writer.write(atMost: 17 + 3 * ByteRoom.varintBytesMax) { room in
+            room.write(fixed: expiryMs)
+            room.write(isShort ? Self.shortVersion : RowFormat.version)
+            room.write(varint: seq)
+            guard isShort else {
+                room.write(varint: m)
+                room.write(varint: atMs)
+                return room.write(fixed: contentHash)
+            }
+            let aheadMs = atMs &+ Self.usualLifeMs &- expiryMs
+            room.write(varint: seq &- m)
+            room.write(varint: (aheadMs << 1) ^ (0 &- (aheadMs >> 63)))
+            room.write(fixed: UInt32(truncatingIfNeeded: contentHash))
         }
-        let aheadMs = atMs &+ Self.usualLifeMs &- expiryMs
-        writer.write(varint: seq &- m)
-        writer.write(varint: (aheadMs << 1) ^ (0 &- (aheadMs >> 63)))
-        writer.write(fixed: UInt32(truncatingIfNeeded: contentHash))
     }
 }

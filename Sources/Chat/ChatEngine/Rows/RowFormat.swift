@@ -43,7 +43,7 @@ extension StoredRow {
     }
 
     func encoded() -> [UInt8] {
-        var writer = ByteWriter(capacity: 48)
+        var writer = ByteWriter(capacity: 96)
         encode(to: &writer)
         return writer.bytes
     }
@@ -128,16 +128,20 @@ extension HeadRow {
     }
 
     func write(to writer: inout ByteWriter) {
-        writer.write(
+        let bits: UInt8 =
             kind.rawValue | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0)
-                | (driftMs != 0 ? Self.drifted : 0) | (turn != 0 ? Self.turned : 0)
-                | (hasOnlyShortDedup ? Self.shortDedup : 0)
-                | (keyEpoch != nil ? Self.encrypted : 0))
-        for counter in [seq, m, change, memberCount, ownerCount] {
-            writer.write(varint: counter)
+            | (driftMs != 0 ? Self.drifted : 0) | (turn != 0 ? Self.turned : 0)
+            | (hasOnlyShortDedup ? Self.shortDedup : 0) | (keyEpoch != nil ? Self.encrypted : 0)
+        writer.write(atMost: 17 + 6 * ByteRoom.varintBytesMax) { room in
+            room.write(bits)
+            room.write(varint: seq)
+            room.write(varint: m)
+            room.write(varint: change)
+            room.write(varint: memberCount)
+            room.write(varint: ownerCount)
+            room.write(high: createdBy.high, low: createdBy.low)
+            room.write(varint: lastAtMs)
         }
-        writer.write(id: createdBy)
-        writer.write(varint: lastAtMs)
         writer.write(text: title)
         if driftMs != 0 { writer.write(varint: driftMs) }
         if turn != 0 { writer.write(varint: turn) }

@@ -27,24 +27,28 @@ package enum EntryCodec {
     package static func write(
         _ entry: Entry, previous: EntrySequence, edits: UInt64 = 0, to writer: inout ByteWriter
     ) {
-        writer.write(version)
-        writer.write(kind(of: entry.body))
-        writer.write(varint: entry.m)
-        writer.write(varint: entry.atMs)
-        writer.write(id: entry.from)
-        writer.write(flag: entry.cid != nil)
-        if let cid = entry.cid { writer.write(id: cid) }
+        writer.write(atMost: 35 + 2 * ByteRoom.varintBytesMax) { room in
+            room.write(version)
+            room.write(kind(of: entry.body))
+            room.write(varint: entry.m)
+            room.write(varint: entry.atMs)
+            room.write(id: entry.from)
+            room.write(entry.cid == nil ? 0 : 1)
+            if let cid = entry.cid { room.write(id: cid) }
+        }
         switch entry.body {
         case .message(let message):
             let isEdited: UInt8 = message.editedAtMs == nil ? 0 : 1
-            writer.write(
-                isEdited | (message.isErased ? 2 : 0) | (message.replyToUser == nil ? 0 : 4))
-            writer.write(varint: message.revision)
-            if let editedAtMs = message.editedAtMs {
-                writer.write(varint: editedAtMs)
-                writer.write(varint: edits)
+            writer.write(atMost: 17 + 3 * ByteRoom.varintBytesMax) { room in
+                room.write(
+                    isEdited | (message.isErased ? 2 : 0) | (message.replyToUser == nil ? 0 : 4))
+                room.write(varint: message.revision)
+                if let editedAtMs = message.editedAtMs {
+                    room.write(varint: editedAtMs)
+                    room.write(varint: edits)
+                }
+                if let user = message.replyToUser { room.write(id: user) }
             }
-            if let user = message.replyToUser { writer.write(id: user) }
             message.content.write(to: &writer)
         case .edit(let target, let content):
             writer.write(varint: target)
