@@ -19,15 +19,16 @@ import Testing
                     repeating: UInt8(random.next() % 4), count: 1 + Int(random.next() % 40))
                 let value = [UInt8](repeating: 7, count: Int(random.next() % 300))
                 let known = rows.firstIndex { $0.keyspace == keyspace && $0.key == key }
-                try #require(buffer.find(keyspace, key) == known, "seed \(seed)")
+                let found = buffer.find(keyspace, key.span)
+                try #require(found == known, "seed \(seed)")
                 if let known { try #require(buffer.value(at: known) == rows[known].value) }
                 if known == nil { rows.append((keyspace, key, nil)) }
                 let isDeleted = random.next() % 4 == 0
                 rows[known ?? rows.count - 1].value = isDeleted ? nil : value
                 if isDeleted {
-                    buffer.delete(keyspace, key)
+                    buffer.delete(keyspace, key.span)
                 } else {
-                    buffer.put(keyspace, key) { $0.write(raw: value) }
+                    buffer.put(keyspace, key.span) { $0.write(raw: value) }
                 }
             }
             var expected = WriteBatch()

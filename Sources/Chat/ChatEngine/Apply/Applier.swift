@@ -130,7 +130,7 @@ final class Applier {
             atMs: stampMs, body: body)
         var kept = entry
         if let stored { kept.body = stored }
-        rows.put(.entries, KeySchema.entry(conversation, entry.seq)) {
+        rows.put(.entries, PartitionKey(conversation, entry: head.seq)) {
             EntryCodec.write(kept, previous: previous, to: &$0)
         }
         if entry.isNotice, isIndexed(entry.seq) {

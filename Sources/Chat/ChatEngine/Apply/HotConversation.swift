@@ -10,20 +10,18 @@ final class HotConversation {
 
     private struct Seat {
         let user: UserID
-        let marksKey: [UInt8]
         var member: MemberRow?
         var marks: MarkRow?
     }
 
     fileprivate let id: ConversationID
-    fileprivate let headKey: [UInt8]
     fileprivate(set) var head: HeadRow
     private var seats: [Seat] = []
     /// Nil until the row is read.
     private var relation: RelationRow??
 
     init(_ id: ConversationID, _ head: HeadRow) {
-        (self.id, self.head, headKey) = (id, head, KeySchema.head(id))
+        (self.id, self.head) = (id, head)
     }
 
     /// The row of one who is or was a member.
@@ -51,10 +49,9 @@ final class HotConversation {
 
     private func seat(of user: UserID, _ rows: RowTransaction) throws -> Int {
         if let known = knownSeat(of: user) { return known }
-        let marksKey = KeySchema.marks(id, user)
         let seat = Seat(
-            user: user, marksKey: marksKey, member: try rows.anyMember(id, user),
-            marks: try rows.row(.conversations, marksKey))
+            user: user, member: try rows.anyMember(id, user),
+            marks: try rows.row(.conversations, KeySchema.marks(id, user)))
         if seats.count == Self.seatsMax { seats.removeAll(keepingCapacity: true) }
         seats.append(seat)
         return seats.count - 1
@@ -66,11 +63,8 @@ final class HotConversation {
         if let seat = knownSeat(of: user) { seats[seat].member = member }
     }
 
-    /// Answers their key, if it is at hand.
-    fileprivate func take(_ marks: MarkRow, of user: UserID) -> [UInt8]? {
-        guard let seat = knownSeat(of: user) else { return nil }
-        seats[seat].marks = marks
-        return seats[seat].marksKey
+    fileprivate func take(_ marks: MarkRow, of user: UserID) {
+        if let seat = knownSeat(of: user) { seats[seat].marks = marks }
     }
 }
 
@@ -95,9 +89,8 @@ extension RowTransaction {
     }
 
     func put(_ head: HeadRow, of conversation: ConversationID) {
-        let hot = cached(conversation)
-        hot?.head = head
-        put(.conversations, hot?.headKey ?? KeySchema.head(conversation), head)
+        cached(conversation)?.head = head
+        put(.conversations, PartitionKey(conversation, .head)) { head.encode(to: &$0) }
     }
 
     func put(_ member: MemberRow, of user: UserID, in conversation: ConversationID) {
@@ -106,7 +99,7 @@ extension RowTransaction {
     }
 
     func put(_ marks: MarkRow, of user: UserID, in conversation: ConversationID) {
-        let key = cached(conversation)?.take(marks, of: user)
-        put(.conversations, key ?? KeySchema.marks(conversation, user), marks)
+        cached(conversation)?.take(marks, of: user)
+        put(.conversations, PartitionKey(conversation, .marks, user)) { marks.encode(to: &$0) }
     }
 }

@@ -59,13 +59,21 @@ final class RowTransaction: RowView {
     }
 
     func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
-        if let index = buffer.find(keyspace, key) { return buffer.value(at: index) }
+        if let index = buffer.find(keyspace, key.span) { return buffer.value(at: index) }
         return try base.get(keyspace, key)
     }
 
     /// The value is what `write` appends.
     func put(_ keyspace: Keyspace, _ key: [UInt8], write: (inout ByteWriter) -> Void) {
-        buffer.put(keyspace, target(keyspace, key), write: write)
+        let key = target(keyspace, key)
+        buffer.put(keyspace, key.span, write: write)
+    }
+
+    /// The same for an entry, a head or marks, which never go to another key.
+    @inline(__always)
+    func put(_ keyspace: Keyspace, _ key: PartitionKey, write: (inout ByteWriter) -> Void) {
+        revision += 1
+        key.withBytes { buffer.put(keyspace, $0, write: write) }
     }
 
     func put(_ keyspace: Keyspace, _ key: [UInt8], _ value: [UInt8]) {
@@ -77,7 +85,8 @@ final class RowTransaction: RowView {
     }
 
     func delete(_ keyspace: Keyspace, _ key: [UInt8]) {
-        buffer.delete(keyspace, target(keyspace, key))
+        let key = target(keyspace, key)
+        buffer.delete(keyspace, key.span)
     }
 
     /// Begins a write, and returns the key to which it goes. A row that moves to ``tableHeir`` is
@@ -88,7 +97,7 @@ final class RowTransaction: RowView {
             cached(pair)?.forgetRelation()
         }
         guard let tableHeir, keyspace == .meta, ShardTable.followsSlot(key) else { return key }
-        buffer.delete(keyspace, key)
+        buffer.delete(keyspace, key.span)
         return ShardTable.key(key, movedTo: tableHeir)
     }
 

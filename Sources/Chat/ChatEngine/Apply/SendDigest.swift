@@ -22,16 +22,12 @@ struct SendDigest {
             contentHash = nil
             return
         }
-        // These are the bytes of the long key, without an array for them.
-        writer.removeAll()
-        writer.write(fixed: conversation.slot.rawValue.bigEndian)
-        writer.write(id: conversation)
-        writer.write(id: author.user)
-        writer.write(id: author.cid)
-        let seed = Checksum.xxh3(writer.bytes)
+        let seed = PartitionKey(conversation, author).withBytes { key in
+            key.withUnsafeBytes { Checksum.xxh3($0) }
+        }
         writer.removeAll()
         change.writeChoice(to: &writer)
-        contentHash = Checksum.xxh3(writer.bytes, seed: seed)
+        contentHash = writer.bytes.withUnsafeBytes { Checksum.xxh3(long: $0, seed: seed) }
     }
 
     /// What a row of one form keeps of the content.

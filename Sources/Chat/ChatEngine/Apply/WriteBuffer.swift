@@ -42,7 +42,7 @@ struct WriteBuffer {
     }
 
     /// The number of a key's write.
-    func find(_ keyspace: Keyspace, _ key: [UInt8]) -> Int? {
+    func find(_ keyspace: Keyspace, _ key: Span<UInt8>) -> Int? {
         if writes.isEmpty { return nil }
         let found = slots[slot(keyspace, key, hash: Self.hash(keyspace, key))]
         return found == 0 ? nil : Int(found) - 1
@@ -54,13 +54,13 @@ struct WriteBuffer {
 
     /// Sets a key to what `write` appends.
     @inline(__always)
-    mutating func put(_ keyspace: Keyspace, _ key: [UInt8], write: (inout ByteWriter) -> Void) {
+    mutating func put(_ keyspace: Keyspace, _ key: Span<UInt8>, write: (inout ByteWriter) -> Void) {
         let start = buffer.count
         write(&buffer)
         set(keyspace, key, start..<buffer.count)
     }
 
-    mutating func delete(_ keyspace: Keyspace, _ key: [UInt8]) { set(keyspace, key, nil) }
+    mutating func delete(_ keyspace: Keyspace, _ key: Span<UInt8>) { set(keyspace, key, nil) }
 
     /// Everything written, as one batch.
     func batch() -> WriteBatch {
@@ -77,20 +77,20 @@ struct WriteBuffer {
         return batch
     }
 
-    private mutating func set(_ keyspace: Keyspace, _ key: [UInt8], _ value: Range<Int>?) {
+    private mutating func set(_ keyspace: Keyspace, _ key: Span<UInt8>, _ value: Range<Int>?) {
         if 2 * writes.count >= slots.count { resize(toHold: 2 * writes.count) }
         let hash = Self.hash(keyspace, key)
         let slot = slot(keyspace, key, hash: hash)
         guard slots[slot] == 0 else { return writes[Int(slots[slot]) - 1].value = value }
         let start = buffer.count
-        buffer.write(raw: key)
+        key.withUnsafeBytes { key in buffer.write(atMost: key.count) { $0.write(raw: key) } }
         writes.append(
             Write(keyspace: keyspace, hash: hash, key: start..<buffer.count, value: value))
         slots[slot] = Int32(writes.count)
     }
 
     /// The slot that has a key, or the empty one where it belongs.
-    private func slot(_ keyspace: Keyspace, _ key: [UInt8], hash: Int) -> Int {
+    private func slot(_ keyspace: Keyspace, _ key: Span<UInt8>, hash: Int) -> Int {
         var slot = hash & (slots.count - 1)
         while slots[slot] != 0 {
             let write = writes[Int(slots[slot]) - 1]
@@ -100,9 +100,9 @@ struct WriteBuffer {
         return slot
     }
 
-    private func holds(_ key: [UInt8], at range: Range<Int>) -> Bool {
+    private func holds(_ key: Span<UInt8>, at range: Range<Int>) -> Bool {
         let all = buffer.bytes
-        return all.span.extracting(range).equals(key.span)
+        return all.span.extracting(range).equals(key)
     }
 
     private mutating func resize(toHold count: Int) {
@@ -119,7 +119,7 @@ struct WriteBuffer {
         }
     }
 
-    private static func hash(_ keyspace: Keyspace, _ key: [UInt8]) -> Int {
+    private static func hash(_ keyspace: Keyspace, _ key: Span<UInt8>) -> Int {
         key.withUnsafeBytes { KeyedHash.of($0, seed: Int(keyspace.rawValue) << 32) }
     }
 }

@@ -41,26 +41,16 @@ package enum KeySchema {
     /// Bytes of a key that name its partition.
     package static let partitionBytes = 18
 
-    static func partition<Kind>(_ id: Identifier<Kind>, capacity: Int = 43) -> OrderedKey {
-        var key = OrderedKey(capacity: capacity)
-        key.append(id.slot.rawValue)
-        key.append(high: id.high, low: id.low)
-        return key
-    }
+    static func partition<Kind>(_ id: Identifier<Kind>) -> PartitionKey { PartitionKey(id) }
 
     static func key<Kind>(_ id: Identifier<Kind>, _ kind: ChatRowKind) -> [UInt8] {
-        var key = partition(id, capacity: 19)
-        key.append(kind.field)
-        return key.bytes
+        PartitionKey(id, kind).bytes
     }
 
     private static func key<Kind, Other>(
         _ id: Identifier<Kind>, _ kind: ChatRowKind, _ other: Identifier<Other>
     ) -> [UInt8] {
-        var key = partition(id)
-        key.append(kind.field)
-        key.append(high: other.high, low: other.low)
-        return key.bytes
+        PartitionKey(id, kind, other).bytes
     }
 
     private static func key(_ prefix: [UInt8], then number: UInt64) -> [UInt8] {
@@ -72,9 +62,7 @@ package enum KeySchema {
 
     /// `entries`: one entry.
     package static func entry(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
-        var key = partition(conversation, capacity: 26)
-        key.append(seq)
-        return key.bytes
+        PartitionKey(conversation, entry: seq).bytes
     }
 
     static func head(_ conversation: ConversationID) -> [UInt8] { key(conversation, .head) }
@@ -288,14 +276,11 @@ package enum KeySchema {
     static func dedup(
         _ conversation: ConversationID, _ author: Author, isShort: Bool = false
     ) -> [UInt8] {
-        var key = partition(conversation, capacity: isShort ? 34 : 50)
-        if isShort {
-            let cid = (author.cid.high.bigEndian, author.cid.low.bigEndian)
-            key.append(high: author.user.low, low: withUnsafeBytes(of: cid) { Checksum.xxh3($0) })
-        } else {
-            key.append(high: author.user.high, low: author.user.low)
-            key.append(high: author.cid.high, low: author.cid.low)
-        }
+        guard isShort else { return PartitionKey(conversation, author).bytes }
+        let cid = (author.cid.high.bigEndian, author.cid.low.bigEndian)
+        var key = PartitionKey(conversation)
+        key.append(author.user.low)
+        key.append(withUnsafeBytes(of: cid) { Checksum.xxh3($0) })
         return key.bytes
     }
 
