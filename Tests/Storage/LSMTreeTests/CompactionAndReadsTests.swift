@@ -46,6 +46,21 @@ import Testing
         #expect(MemoryOnly.attempt(read) == 500)
     }
 
+    @Test("a read that is kept from the disk does not count towards a merge")
+    func refusedLoads() throws {
+        let stage = try makeStage(cacheBytes: 8 << 20)
+        func read(_ row: UInt8) throws -> Int? {
+            try stage.tree.snapshot().get(Harness.heads, key: [row, 0])?.count
+        }
+        // This brings the filter and the index into the cache, so that only a data block lacks.
+        #expect(try read(7) == 500)
+        let before = stage.tree.tables.map(\.reader.loadedBytes)
+        #expect(MemoryOnly.attempt { try read(9) } == .none)
+        #expect(stage.tree.tables.map(\.reader.loadedBytes) == before)
+        #expect(try read(9) == 500)
+        #expect(stage.tree.tables.map(\.reader.loadedBytes) != before)
+    }
+
     private func mergesAfterEachScan(_ stage: TreeStage) throws -> [UInt64] {
         try (0..<4).map { _ in
             let rows = try stage.tree.snapshot().makeIterator(Harness.heads)

@@ -139,13 +139,13 @@ package final class TableReader: Sendable {
     private func load(
         _ handle: BlockHandle, _ role: TableFormat.Role, _ epochGuard: EpochGate.Guard
     ) throws(TableError) -> TableBlock {
-        if role == .data {
-            let (before, after) = loaded.wrappingAdd(handle.totalBytes, ordering: .relaxed)
-            if before / bytes != after / bytes { onLoads() }
-        }
         do throws(TableError) {
-            let loaded = try loader.load(handle, role)
-            return cache.insert(loaded, fileID: fileID, offset: handle.offset, epochGuard)
+            let block = try loader.load(handle, role)
+            if role == .data {
+                let (before, after) = loaded.wrappingAdd(handle.totalBytes, ordering: .relaxed)
+                if before / bytes != after / bytes { onLoads() }
+            }
+            return cache.insert(block, fileID: fileID, offset: handle.offset, epochGuard)
         } catch {
             throw told(error)
         }
