@@ -1,11 +1,15 @@
 /// The keys of which a tree has all rows. Of any other key it cannot say that there is no row, so a
 /// read throws ``TreeError/notHeld(keyspace:key:)``.
 package final class HeldRanges: Sendable {
-    /// The ranges of a keyspace ascend, and no two touch.
-    private let ranges: [Keyspace: [KeyRange]]
+    /// By the number of their keyspace, which spares each read a hash. The ranges of a keyspace
+    /// ascend, and no two touch.
+    private let ranges: [[KeyRange]]
 
     /// The ranges may overlap and come in any order. Nothing is held of a keyspace without any.
-    package init(_ ranges: [Keyspace: [KeyRange]]) { self.ranges = ranges.mapValues(Self.merged) }
+    package init(_ ranges: [Keyspace: [KeyRange]]) {
+        let count = ranges.keys.max().map { Int($0.rawValue) + 1 } ?? 0
+        self.ranges = (0..<count).map { Self.merged(ranges[Keyspace(rawValue: UInt8($0))] ?? []) }
+    }
 
     /// Holds each range in those of the `keyspaces` in which it lies.
     package convenience init(_ ranges: [KeyRange], of keyspaces: [Keyspace]) {
@@ -59,7 +63,8 @@ package final class HeldRanges: Sendable {
 
     /// The upper bound of the range that has a key, or nil.
     private func end(around key: UnsafeRawBufferPointer, in keyspace: Keyspace) -> [UInt8]? {
-        guard let ranges = ranges[keyspace] else { return nil }
+        guard Int(keyspace.rawValue) < ranges.count else { return nil }
+        let ranges = ranges[Int(keyspace.rawValue)]
         var (low, high) = (0, ranges.count)
         while low < high {
             let middle = (low + high) / 2
