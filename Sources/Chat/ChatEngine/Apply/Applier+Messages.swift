@@ -13,11 +13,16 @@ extension Applier {
         _ conversation: ConversationID, peer: UserID?, by author: Author, _ change: MessageChange
     ) throws -> CommandResult {
         let digest = SendDigest(conversation, author, change, scratch: &scratch)
-        let known = try rows.hot(conversation)?.head
-        if let earlier = try rows.recall(digest, known, atMs: innerMs) { return .sent(earlier) }
+        let hot = try rows.hot(conversation)
+        if let isShort = hot?.head.hasOnlyShortDedup,
+            let earlier = try rows.recall(digest, hasOnlyShortRows: isShort, atMs: innerMs)
+        {
+            return .sent(earlier)
+        }
         let entry: Entry? =
             switch change {
-            case .send(let content): try send(conversation, peer: peer, by: author, content)
+            case .send(let content):
+                try send(content, by: author, to: conversation, hot, peer: peer)
             case .edit(let target, let content):
                 try edit(conversation, by: author, target: target, content)
             case .erase(let target): try erase(conversation, by: author, target: target)
@@ -36,10 +41,10 @@ extension Applier {
     }
 
     private func send(
-        _ conversation: ConversationID, peer: UserID?, by author: Author, _ content: MessageContent
+        _ content: MessageContent, by author: Author, to conversation: ConversationID,
+        _ known: HotConversation?, peer: UserID?
     ) throws -> Entry {
-        let isNew = try peer != nil && rows.hot(conversation) == nil
-        if isNew, let peer {
+        if known == nil, let peer {
             if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
                 throw refusal
             }
@@ -48,47 +53,66 @@ extension Applier {
             if content.isInThread { throw Self.noThread }
             try ConversationRules(self).openDirect(conversation, by: author.user, peer: peer)
         }
-        var (head, member) = try access(conversation, author.user)
-        try admitWriter(author.user, member, in: conversation, head)
+        guard let hot = try known ?? rows.hot(conversation) else { throw Self.noConversation }
+        return try send(content, by: author, to: hot, &hot.head, isChecked: known == nil)
+    }
+
+    /// A copy of a head costs more than most rules, so this borrows the hot conversation's own.
+    /// Nothing that it calls may ask the conversation for its head, and it changes the head only
+    /// after the last check.
+    private func send(
+        _ content: MessageContent, by author: Author, to hot: HotConversation,
+        _ head: inout HeadRow, isChecked: Bool
+    ) throws -> Entry {
+        let (conversation, user, isOnlyText) = (hot.id, author.user, content.isOnlyText)
+        let member = try presentMember(user, of: hot, head)
+        try admitWriter(user, member, in: conversation, head)
         var message = Message(content: content, revision: head.seq + 1)
-        if !isNew {
+        if !isChecked {
             try EncryptionRules(self).check(content, under: head.keyEpoch)
-            if content.isOnlyText {
+            if isOnlyText {
                 try check(content, answering: nil)
             } else {
                 try link(&message, in: conversation, member.stretches(upTo: head.seq))
             }
         }
         if !member.hasTakenPart {
-            RelationRules(self).takePart(author.user, member, in: conversation, head)
+            RelationRules(self).takePart(user, member, in: conversation, head)
         }
-        var marks = try self.marks(conversation, author.user, member)
+        let isHiddenReply = !isOnlyText && message.content.isHiddenReply
         let audience = try audience(conversation)
         let entry = append(
-            .message(message), from: author.user, cid: author.cid, to: conversation, &head,
+            .message(consume message), from: user, cid: author.cid, to: conversation, &head,
             hears: audience)
-        if !old.countsOwnAsUnread || marks.readM + 1 == entry.m {
-            marks.take(own: entry, isHiddenReply: message.content.isHiddenReply)
-            rows.put(marks, of: author.user, in: conversation)
+        if try !old.countsOwnAsUnread || marks(conversation, user, member).readM + 1 == entry.m {
+            try hot.changeMarks(of: user, member, rows) {
+                $0.take(own: entry, isHiddenReply: isHiddenReply)
+            }
         }
+        if !isOnlyText { try indexParts(of: entry, sent: content, member, head) }
+        let newcomers =
+            head.m == 1 ? ConversationRules(self).listedByFirstMessage(head, audience) : []
+        writeChange(conversation, &head, cameOrWent: newcomers)
+        return entry
+    }
+
+    /// Writes the rows for the files, the mentions and the thread of a new message.
+    private func indexParts(
+        of entry: Entry, sent content: MessageContent, _ member: MemberRow, _ head: HeadRow
+    ) throws {
+        let conversation = entry.conversation
         for blob in content.blobs {
             rows.put(.media, KeySchema.shown(conversation, blob, at: entry.seq), [])
         }
-        if !old.lacksMentionIndex, !content.isOnlyText {
-            try index(
-                MentionRow.mentioned(rows, in: entry, message), mentionedIn: entry, by: entry.seq)
-            if message.content.thread?.isAlsoInConversation == true {
-                try startIndexes(of: conversation, at: entry.seq)
-            }
-            try ThreadIndex(rows, conversation).addAndFollow(entry, head, isImported: false)
-            if !old.lacksThreads, let seq = content.replyTo ?? message.content.thread?.root {
-                try markMention(at: seq, of: author.user, member, in: conversation, head)
-            }
+        guard !old.lacksMentionIndex, case .message(let message) = entry.body else { return }
+        try index(MentionRow.mentioned(rows, in: entry, message), mentionedIn: entry, by: entry.seq)
+        if message.content.thread?.isAlsoInConversation == true {
+            try startIndexes(of: conversation, at: entry.seq)
         }
-        let newcomers =
-            head.m == 1 ? ConversationRules(self).listedByFirstMessage(head, audience) : []
-        noteChange(conversation, &head, cameOrWent: newcomers)
-        return entry
+        try ThreadIndex(rows, conversation).addAndFollow(entry, head, isImported: false)
+        if !old.lacksThreads, let seq = content.replyTo ?? message.content.thread?.root {
+            try markMention(at: seq, of: entry.from, member, in: conversation, head)
+        }
     }
 
     /// Throws unless a member may send and edit.
@@ -96,10 +120,12 @@ extension Applier {
         _ user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
     ) throws {
         let refusal =
-            try head.kind == .direct
-            ? rows.objection(
-                under: rows.hot(conversation)?.relation(of: user, rows), in: conversation)
-            : rows.objection(toWriter: user, member, in: conversation, head)
+            switch head.kind {
+            case .direct:
+                try rows.objection(
+                    under: rows.hot(conversation)?.relation(of: user, rows), in: conversation)
+            case .group: try rows.objection(toWriter: user, member, in: conversation, head)
+            }
         if let refusal { throw refusal }
     }
 
@@ -173,12 +199,16 @@ extension Applier {
         let (conversation, target) = (stored.entry.conversation, stored.entry.seq)
         let isForgetting = !old.keepsWithdrawnText
         if isForgetting { try forget(stored.entry, newest: message.revision, isErased: false) }
-        // The message says it; readers get it from there.
-        let nothing = EntryBody.edit(target: target, content: MessageContent(text: ""))
         let entry = append(
             .edit(target: target, content: edited), from: stored.entry.from, cid: cid,
             to: conversation, &head, hears: try audience(conversation),
-            previous: message.revision, storing: isForgetting ? nothing : nil)
+            previous: message.revision
+        ) { told in
+            var kept = told
+            // The message says it; readers get it from there.
+            if isForgetting { kept.body = .edit(target: target, content: MessageContent(text: "")) }
+            return kept
+        }
         try startIndexes(of: conversation, at: entry.seq)
         message.content = edited
         message.editedAtMs = atMs

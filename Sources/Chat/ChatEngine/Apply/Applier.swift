@@ -6,6 +6,8 @@ import LSMTree
 ///
 /// Its extensions hold the rules of messages and marks. Each other feature has its own ``Rules``.
 final class Applier {
+    static let noConversation: ServiceError = ServiceError(.notFound, "no such conversation")
+
     let rows: RowTransaction
     let shard: UInt16
     let limits: Limits
@@ -88,10 +90,19 @@ final class Applier {
     func access(
         _ conversation: ConversationID, _ user: UserID
     ) throws -> (head: HeadRow, member: MemberRow) {
-        guard let hot = try rows.hot(conversation), let member = try hot.member(user, rows),
-            member.left == nil, try rows.deletion(conversation, hot.head) == nil
-        else { throw ServiceError(.notFound, "no such conversation") }
-        return (hot.head, member)
+        guard let hot = try rows.hot(conversation) else { throw Self.noConversation }
+        let head = hot.head
+        return (head, try presentMember(user, of: hot, head))
+    }
+
+    /// The same for a caller that has the conversation.
+    func presentMember(
+        _ user: UserID, of hot: HotConversation, _ head: HeadRow
+    ) throws -> MemberRow {
+        guard let member = try hot.member(user, rows), member.left == nil,
+            try rows.deletion(hot.id, head) == nil
+        else { throw Self.noConversation }
+        return member
     }
 
     /// The marks of a member.
@@ -109,17 +120,18 @@ final class Applier {
         return audience
     }
 
-    /// Adds an entry after the head; `head` is the caller's to write. The rows get `stored` where
-    /// that differs from what is told.
+    /// Adds an entry after the head; `head` is the caller's to write. If the rows are to get less
+    /// than what is told, `stored` makes that of the entry.
     @discardableResult
     func append(
-        _ body: EntryBody, from user: UserID, cid: ClientMessageID? = nil,
+        _ body: consuming EntryBody, from user: UserID, cid: ClientMessageID? = nil,
         to conversation: ConversationID, _ head: inout HeadRow, hears audience: Audience,
-        previous: EntrySequence = 0, storing stored: EntryBody? = nil
+        previous: EntrySequence = 0, storing stored: (Entry) -> Entry = { $0 }
     ) -> Entry {
         head.eras.goOn(after: head.seq, falls: clockFalls)
         head.seq += 1
-        if case .message = body { head.m += 1 }
+        let isMessage = body.isMessage
+        if isMessage { head.m += 1 }
         head.lastAtMs = stampMs
         if head.driftMs != driftMs {
             head.driftMs = driftMs
@@ -128,12 +140,10 @@ final class Applier {
         let entry = Entry(
             conversation: conversation, seq: head.seq, m: head.m, cid: cid, from: user,
             atMs: stampMs, body: body)
-        var kept = entry
-        if let stored { kept.body = stored }
         rows.put(.entries, PartitionKey(conversation, entry: head.seq)) {
-            EntryCodec.write(kept, previous: previous, to: &$0)
+            EntryCodec.write(stored(entry), previous: previous, to: &$0)
         }
-        if entry.isNotice, isIndexed(entry.seq) {
+        if !isMessage, entry.isNotice, isIndexed(entry.seq) {
             rows.put(.conversations, KeySchema.notice(conversation, entry.seq), [])
         }
         events.append(.entry(entry, audience: audience))
@@ -170,10 +180,20 @@ final class Applier {
         _ conversation: ConversationID, _ head: inout HeadRow, from before: HeadRow? = nil,
         cameOrWent users: [UserID] = [], isQuiet: Bool = false
     ) {
+        let wasForAll = before.map(feedsAll) ?? false
+        writeChange(conversation, &head, wasForAll: wasForAll, cameOrWent: users, isQuiet: isQuiet)
+        rows.cached(conversation)?.head = head
+    }
+
+    /// The same for the head that is borrowed from a hot conversation.
+    func writeChange(
+        _ conversation: ConversationID, _ head: inout HeadRow, wasForAll: Bool = false,
+        cameOrWent users: [UserID], isQuiet: Bool = false
+    ) {
         head.change += 1
         if !isQuiet { head.turn = takeTurn(for: conversation) }
-        rows.put(head, of: conversation)
-        let isForAll = feedsAll(head) || before.map(feedsAll) ?? false
+        rows.write(head, of: conversation)
+        let isForAll = wasForAll || feedsAll(head)
         if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), head.change) }
         for user in users {
             rows.put(.work, KeySchema.work(conversation, .feeds, user), head.change)

@@ -14,8 +14,9 @@ final class HotConversation {
         var marks: MarkRow?
     }
 
-    fileprivate let id: ConversationID
-    fileprivate(set) var head: HeadRow
+    let id: ConversationID
+    /// A send borrows it and changes it in place. Other rules change a copy, and put that back.
+    var head: HeadRow
     private var seats: [Seat] = []
     /// Nil until the row is read.
     private var relation: RelationRow??
@@ -33,7 +34,8 @@ final class HotConversation {
     /// Their marks as stored.
     func marks(_ user: UserID, _ rows: RowTransaction) throws -> MarkRow? {
         let seat = try seat(of: user, rows)
-        return seats[seat].marks
+        // An array's subscript would copy the whole seat.
+        return seats.withUnsafeBufferPointer { $0[seat].marks }
     }
 
     /// The relation of the pair as one of the two sees it.
@@ -66,6 +68,19 @@ final class HotConversation {
     fileprivate func take(_ marks: MarkRow, of user: UserID) {
         if let seat = knownSeat(of: user) { seats[seat].marks = marks }
     }
+
+    /// Changes a member's marks and writes them. They are moved out and back, and not copied.
+    @inline(__always)
+    func changeMarks(
+        of user: UserID, _ member: MemberRow, _ rows: RowTransaction,
+        _ change: (inout MarkRow) -> Void
+    ) throws {
+        let seat = try seat(of: user, rows)
+        var marks = member.marks(stored: seats[seat].marks.take())
+        change(&marks)
+        rows.write(marks, of: user, in: id)
+        seats[seat].marks = consume marks
+    }
 }
 
 /// Heads, members and marks are written only in these ways.
@@ -90,6 +105,11 @@ extension RowTransaction {
 
     func put(_ head: HeadRow, of conversation: ConversationID) {
         cached(conversation)?.head = head
+        write(head, of: conversation)
+    }
+
+    /// Writes a head that the hot conversation has already, or is about to get.
+    func write(_ head: HeadRow, of conversation: ConversationID) {
         put(.conversations, PartitionKey(conversation, .head)) { head.encode(to: &$0) }
     }
 
@@ -100,6 +120,10 @@ extension RowTransaction {
 
     func put(_ marks: MarkRow, of user: UserID, in conversation: ConversationID) {
         cached(conversation)?.take(marks, of: user)
+        write(marks, of: user, in: conversation)
+    }
+
+    fileprivate func write(_ marks: MarkRow, of user: UserID, in conversation: ConversationID) {
         put(.conversations, PartitionKey(conversation, .marks, user)) { marks.encode(to: &$0) }
     }
 }

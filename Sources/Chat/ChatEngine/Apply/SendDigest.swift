@@ -39,10 +39,16 @@ struct SendDigest {
 extension RowView {
     /// The answer to an earlier try, or nil when there was none that counts any more at `nowMs`.
     /// Throws `conflict` when the id was used for other content, as far as that is still known.
-    func recall(_ digest: SendDigest, _ head: HeadRow?, atMs nowMs: Milliseconds) throws -> Sent? {
-        guard let head,
+    ///
+    /// - Parameter hasOnlyShortRows: what the conversation's head says.
+    @inline(__always)
+    func recall(
+        _ digest: SendDigest, hasOnlyShortRows: Bool, atMs nowMs: Milliseconds
+    ) throws -> Sent? {
+        guard
             let row = try dedup(
-                digest.conversation, head, digest.author, atMs: nowMs, shortKey: digest.shortKey)
+                digest.conversation, digest.author, hasOnlyShortRows: hasOnlyShortRows,
+                atMs: nowMs, shortKey: digest.shortKey)
         else { return nil }
         let (hash, unknown) = (digest.keptHash(isShort: row.isShort), DedupRow.forgotten)
         guard row.contentHash == hash || row.contentHash == unknown || hash == unknown else {
@@ -56,13 +62,21 @@ extension RowView {
     /// The row of a client message id, if it still counts: nodes drop the others at times of their
     /// own.
     func dedup(
-        _ conversation: ConversationID, _ head: HeadRow, _ author: Author, atMs nowMs: Milliseconds,
-        shortKey: [UInt8]? = nil
+        _ conversation: ConversationID, _ head: HeadRow, _ author: Author, atMs nowMs: Milliseconds
+    ) throws -> DedupRow? {
+        try dedup(
+            conversation, author, hasOnlyShortRows: head.hasOnlyShortDedup, atMs: nowMs,
+            shortKey: KeySchema.dedup(conversation, author, isShort: true))
+    }
+
+    private func dedup(
+        _ conversation: ConversationID, _ author: Author, hasOnlyShortRows: Bool,
+        atMs nowMs: Milliseconds, shortKey: [UInt8]
     ) throws -> DedupRow? {
         func find(_ key: [UInt8]) throws -> DedupRow? {
             try row(.dedup, key, DedupRow.self).flatMap { $0.expiryMs > nowMs ? $0 : nil }
         }
-        return try find(shortKey ?? KeySchema.dedup(conversation, author, isShort: true))
-            ?? (head.hasOnlyShortDedup ? nil : find(KeySchema.dedup(conversation, author)))
+        return try find(shortKey)
+            ?? (hasOnlyShortRows ? nil : find(KeySchema.dedup(conversation, author)))
     }
 }

@@ -53,7 +53,8 @@ struct MarkRow: StoredRow {
             return
         }
         threads?.changeBacklogs { [read] in if $0.settled == read { $0.settled = entry.seq } }
-        self = MarkRow(delivered: entry.seq, read: entry.seq, readM: entry.m, threads: threads)
+        (delivered, read, readM) = (entry.seq, entry.seq, entry.m)
+        (own, turn, ownReplies) = (0, 0, 0)
     }
 }
 

@@ -142,6 +142,8 @@ package struct ChatQueries<View: RowView> {
             .meta, KeySchema.stamp(shard: shard(conversation.slot)))
         var scratch = ByteWriter()
         let digest = SendDigest(conversation, author, change, scratch: &scratch)
-        return try view.recall(digest, view.head(conversation), atMs: stamp?.innerMs ?? 0)
+        guard let head = try view.head(conversation) else { return nil }
+        return try view.recall(
+            digest, hasOnlyShortRows: head.hasOnlyShortDedup, atMs: stamp?.innerMs ?? 0)
     }
 }

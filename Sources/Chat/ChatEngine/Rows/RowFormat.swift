@@ -190,12 +190,14 @@ struct MemberRow: StoredRow {
     }
 
     /// Their marks: the stored ones, but never below what their floor spares them.
-    func marks(stored: MarkRow?) -> MarkRow {
-        let spared = MarkRow(delivered: floor &- 1, read: floor &- 1, readM: joinedM)
-        guard var row = stored else { return spared }
-        row.delivered = max(row.delivered, spared.delivered)
-        if row.read < spared.read {
-            (row.read, row.readM, row.threads) = (spared.read, spared.readM, nil)
+    func marks(stored: consuming MarkRow?) -> MarkRow {
+        let spared = floor &- 1
+        guard var row = stored else {
+            return MarkRow(delivered: spared, read: spared, readM: joinedM)
+        }
+        row.delivered = max(row.delivered, spared)
+        if row.read < spared {
+            (row.read, row.readM, row.threads) = (spared, joinedM, nil)
             (row.own, row.ownReplies) = (0, 0)
         }
         return row
