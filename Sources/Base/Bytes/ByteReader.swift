@@ -41,6 +41,7 @@ package struct ByteReader {
     }
 
     /// Takes the next `count` bytes without a copy.
+    @inline(__always)
     package mutating func readRaw(_ count: Int) throws(DecodeError) -> UnsafeRawBufferPointer {
         guard count >= 0, count <= remaining else {
             throw .truncated(offset: offset, needed: count)
@@ -68,7 +69,7 @@ package struct ByteReader {
 
     /// Takes two words, each big endian.
     package mutating func readHighAndLow() throws(DecodeError) -> (high: UInt64, low: UInt64) {
-        let (high, low) = (try readFixed(UInt64.self), try readFixed(UInt64.self))
+        let (high, low) = try readRaw(16).loadUnaligned(as: (UInt64, UInt64).self)
         return (UInt64(bigEndian: high), UInt64(bigEndian: low))
     }
 

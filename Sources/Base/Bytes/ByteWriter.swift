@@ -15,10 +15,8 @@ package struct ByteWriter: Sendable {
 
     /// An empty writer with room for `capacity` bytes.
     package init(capacity: Int = 64) {
-        storage = []
-        guard capacity > 0 else { return }
-        storage.reserveCapacity(
-            capacity < Self.largeBytes ? capacity : max(capacity, Self.mappedBytes))
+        let bytes = capacity < Self.largeBytes ? capacity : max(capacity, Self.mappedBytes)
+        storage = bytes > 0 ? [UInt8](unsafeUninitializedCapacity: bytes) { _, _ in } : []
     }
 
     /// Everything written so far.

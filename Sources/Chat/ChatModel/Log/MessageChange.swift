@@ -74,6 +74,11 @@ extension MessageChange {
         if case .send = self { writer.write(varint: 0) }
         writeTarget(to: &writer)
         let content = content ?? MessageContent(text: "")
+        guard !content.isOnlyText else {
+            // Its bytes are the text and a 0, which here says that it answers nothing.
+            content.write(to: &writer)
+            return writer.write(ids: [UserID]())
+        }
         content.withText { writer.write(prefixed: $0) }
         writer.write(optionalVarint: content.replyTo)
         writer.write(ids: content.mentions)
