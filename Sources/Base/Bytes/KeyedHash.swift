@@ -35,14 +35,19 @@ package enum KeyedHash {
 
     /// The hash of bytes.
     package static func of(_ bytes: UnsafeRawBufferPointer, seed: Int = 0) -> Int {
-        var (rest, seed) = (bytes, seed &+ bytes.count)
-        while rest.count > 16 {
-            let (first, second) = rest.loadUnaligned(as: (UInt64, UInt64).self)
-            seed = of(first, second, seed: seed)
-            rest = UnsafeRawBufferPointer(rebasing: rest[16...])
+        let key = key
+        var (offset, seed) = (0, seed &+ bytes.count)
+        while bytes.count &- offset > 16 {
+            let words = bytes.loadUnaligned(fromByteOffset: offset, as: (UInt64, UInt64).self)
+            seed = key.hash(words.0, words.1, seed: seed)
+            offset &+= 16
         }
-        let (first, second) = words(of: rest)
-        return of(first, second, seed: seed)
+        // The last 16 bytes may overlap those before them.
+        let (first, second) =
+            offset == 0
+            ? words(of: bytes)
+            : bytes.loadUnaligned(fromByteOffset: bytes.count &- 16, as: (UInt64, UInt64).self)
+        return key.hash(first, second, seed: seed)
     }
 
     /// Two words that tell apart all runs of one length, which is at most 16 bytes.
