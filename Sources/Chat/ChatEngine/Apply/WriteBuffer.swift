@@ -107,11 +107,8 @@ struct WriteBuffer {
 
     private mutating func resize(toHold count: Int) {
         let size = 4 << (Int.bitWidth - max(count, 4).leadingZeroBitCount - 1)
-        if size == slots.count {
-            for slot in slots.indices { slots[slot] = 0 }
-        } else {
-            slots = [Int32](repeating: 0, count: size)
-        }
+        slots.removeAll(keepingCapacity: true)
+        slots.append(contentsOf: repeatElement(0, count: size))
         for (index, write) in writes.enumerated() {
             var slot = write.hash & (size - 1)
             while slots[slot] != 0 { slot = (slot + 1) & (size - 1) }

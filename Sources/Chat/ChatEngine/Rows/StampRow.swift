@@ -79,7 +79,8 @@ extension StampRow {
         if OldRules(level).hasOneTime { return }
         writer.write(level.rawValue)
         writer.write(varint: innerMs)
-        falls.write(to: &writer)
+        // Each batch writes this row twice, and most clocks never fall.
+        if falls.count == 0 { writer.write(varint: 0) } else { falls.write(to: &writer) }
         if turn > 1 { writer.write(varint: turn - 1) }
     }
 }
