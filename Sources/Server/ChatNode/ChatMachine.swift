@@ -115,7 +115,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         for event in events {
             switch event {
             case .entry(let entry, _):
-                if case .erase = entry.body { isErasing = true }
+                if entry.isErasure { isErasing = true }
                 continue
             case .mark: continue
             case .entries(_, _, audience: nil), .erasure: isErasing = true

@@ -74,6 +74,9 @@ package struct Entry: Equatable, Sendable {
         set { ownStorage().fields.body = newValue }
     }
 
+    /// Whether it erases a message. Asking ``body`` from another module would copy it.
+    package var isErasure: Bool { if case .erase = storage.fields.body { true } else { false } }
+
     /// The same fields.
     package static func == (left: Self, right: Self) -> Bool {
         left.storage.fields == right.storage.fields
