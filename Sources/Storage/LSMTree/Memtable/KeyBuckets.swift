@@ -8,6 +8,9 @@ import Synchronization
 /// knows in advance which keyspace will fill the memtable.
 // Sendable: buckets are atomic, and lists are numbered before the memtable is shared.
 final class KeyBuckets: @unchecked Sendable {
+    /// Holds the newest node of its chain, or 0.
+    typealias Bucket = UnsafeMutablePointer<Atomic<UInt32>>
+
     /// One list's way into the table, valid as long as the table is.
     struct Share {
         fileprivate let buckets: UnsafeMutablePointer<Atomic<UInt32>>
@@ -17,7 +20,7 @@ final class KeyBuckets: @unchecked Sendable {
         /// The bucket of a key. Adding the list's number keeps equal keys of two lists apart, so a
         /// node with this key in this bucket belongs to this list.
         @inline(__always)
-        subscript(key: UnsafeRawBufferPointer) -> UnsafeMutablePointer<Atomic<UInt32>> {
+        subscript(key: UnsafeRawBufferPointer) -> Bucket {
             buckets + ((Int(truncatingIfNeeded: Checksum.xxh3(key)) &+ list) & mask)
         }
     }

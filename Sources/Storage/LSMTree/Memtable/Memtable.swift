@@ -55,8 +55,15 @@ final class Memtable: Sendable {
             return tombstones.withLock { $0.newest(covering: key, at: sequence) }
         }
 
+        /// The bucket in which a key's insert begins: that of its run, if it may have one.
+        @inline(__always)
+        fileprivate func bucket(of key: UnsafeRawBufferPointer) -> KeyBuckets.Bucket {
+            guard let runs = index.runs, runs.takes(key) else { return index.list.buckets[key] }
+            return runs.prefixes.buckets[runs.prefix(key)]
+        }
+
         fileprivate func insert(
-            _ row: WriteBatch.Row, _ sequence: SequenceNumber
+            _ row: WriteBatch.Row, in bucket: KeyBuckets.Bucket, _ sequence: SequenceNumber
         ) -> Int {
             if row.kind == .rangeDelete {
                 let tombstone = RangeTombstone(
@@ -68,16 +75,27 @@ final class Memtable: Sendable {
                 return row.key.count + row.value.count + Self.fragmentBytes
                     + kept * MemoryLayout<SequenceNumber>.size
             }
-            rowCount.add(1, ordering: .releasing)
+            // There is only one writer, and an atomic addition would wait for all earlier stores.
+            rowCount.store(rowCount.load(ordering: .relaxed) &+ 1, ordering: .releasing)
             let trailer = sequence &<< 8 | UInt64(row.kind.rawValue)
-            if let runsWriter,
-                let bytes = runsWriter.insert(key: row.key, trailer: trailer, value: row.value)
-            {
-                return bytes
+            guard index.runs?.takes(row.key) == true, let runsWriter else {
+                return listWriter.insert(row.key, in: bucket, trailer: trailer, value: row.value)
             }
-            return listWriter.insert(key: row.key, trailer: trailer, value: row.value)
+            return runsWriter.insert(row.key, in: bucket, trailer: trailer, value: row.value)
+                ?? listWriter.insert(
+                    row.key, in: index.list.buckets[row.key], trailer: trailer, value: row.value)
         }
     }
+
+    /// A row on its way in.
+    private struct Arrival {
+        let row: WriteBatch.Row
+        let part: Unmanaged<Part>
+        let bucket: KeyBuckets.Bucket
+    }
+
+    /// So many fit on the stack, and a processor waits for about as many loads at once.
+    private static let arrivalsMax: Int = 16
 
     /// One per keyspace, in the order of the options.
     let parts: [Part]
@@ -104,14 +122,46 @@ final class Memtable: Sendable {
     var isClogged: Bool { clogged.load(ordering: .acquiring) }
 
     /// Inserts the rows of `batch` with the sequences from `first` on.
+    ///
+    /// An insert mostly waits for memory, first for its bucket and then for the node there. So rows
+    /// go in groups, and all of a group wait at the same time.
     func insert(_ batch: WriteBatch, first: SequenceNumber, places: KeyspacePlaces) {
-        var sequence = first
+        withUnsafeTemporaryAllocation(of: Arrival.self, capacity: Self.arrivalsMax) { group in
+            var (sequence, count) = (first, 0)
+            batch.forEach { row in
+                let part = Unmanaged.passUnretained(parts[places[row.keyspace]])
+                let bucket = part._withUnsafeGuaranteedRef { $0.bucket(of: row.key) }
+                group.initializeElement(
+                    at: count, to: Arrival(row: row, part: part, bucket: bucket))
+                count &+= 1
+                guard count == Self.arrivalsMax else { return }
+                insert(group, &sequence)
+                count = 0
+            }
+            insert(group.extracting(0..<count), &sequence)
+        }
+    }
+
+    private func insert(
+        _ group: UnsafeMutableBufferPointer<Arrival>, _ sequence: inout SequenceNumber
+    ) {
+        // Swift has no prefetch instruction, but the compiler keeps an atomic load.
+        for arrival in group { _ = arrival.bucket.pointee.load(ordering: .relaxed) }
+        for arrival in group {
+            let node = arrival.bucket.pointee.load(ordering: .relaxed)
+            // Offset 0 is no node, but it can be read, and a test would be a branch to mispredict.
+            _ = arrival.part._withUnsafeGuaranteedRef {
+                $0.index.list.link(node, at: 4).pointee.load(ordering: .relaxed)
+            }
+        }
         var used = 0
-        batch.forEach { row in
-            used += parts[places[row.keyspace]].insert(row, sequence)
+        for arrival in group {
+            used += arrival.part._withUnsafeGuaranteedRef { [sequence] in
+                $0.insert(arrival.row, in: arrival.bucket, sequence)
+            }
             sequence += 1
         }
-        usedBytes.add(used, ordering: .relaxed)
+        usedBytes.store(bytes + used, ordering: .relaxed)
     }
 }
 

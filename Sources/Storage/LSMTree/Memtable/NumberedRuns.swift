@@ -55,6 +55,12 @@ struct NumberedRuns: @unchecked Sendable {
         UnsafeRawBufferPointer(start: key.baseAddress, count: prefixLength)
     }
 
+    /// Whether a key has the length of a prefix and a number.
+    @inline(__always)
+    func takes(_ key: UnsafeRawBufferPointer) -> Bool {
+        key.count == prefixLength &+ Self.numberBytes
+    }
+
     // MARK: Prefixes
 
     /// The node of a prefix, or 0.
@@ -145,7 +151,7 @@ struct NumberedRuns: @unchecked Sendable {
     func find(
         _ key: UnsafeRawBufferPointer, at sequence: SequenceNumber
     ) -> UnsafeMutableRawPointer? {
-        guard key.count == prefixLength &+ Self.numberBytes else { return nil }
+        guard takes(key) else { return nil }
         let node = node(prefix(key))
         if node == 0 { return nil }
         let run = run(node)

@@ -14,8 +14,6 @@ final class NumberedRunsWriter: @unchecked Sendable {
     private let state: UnsafeMutablePointer<State>
 
     private struct State {
-        /// Where the last row was offered: the next is often of the same prefix.
-        var node: UInt32 = 0
         /// Bytes taken since the last row.
         var bytes = 0
     }
@@ -36,25 +34,23 @@ final class NumberedRunsWriter: @unchecked Sendable {
         state.deallocate()
     }
 
-    /// Adds a row, newer than all before; answers the bytes it took, or nil when the row is not of
-    /// a run's kind.
+    /// Adds a row, newer than all before; answers the bytes it took, or nil when the row does not
+    /// continue its run.
+    ///
+    /// - Parameter bucket: that of the key's prefix.
+    /// - Precondition: the runs take keys of this length.
     func insert(
-        key: UnsafeRawBufferPointer, trailer: UInt64, value: UnsafeRawBufferPointer
+        _ key: UnsafeRawBufferPointer, in bucket: KeyBuckets.Bucket, trailer: UInt64,
+        value: UnsafeRawBufferPointer
     ) -> Int? {
-        guard key.count == runs.prefixLength &+ NumberedRuns.numberBytes else { return nil }
         let prefix = runs.prefix(key)
         let number = NumberedRuns.number(key, at: runs.prefixLength)
-        var node = state.pointee.node
-        if node == 0 || KeyOrder.compare(runs.prefixes.userKey(node), prefix) != 0 {
-            node = runs.node(prefix)
-        }
+        let node = runs.prefixes.node(prefix, in: bucket)
         state.pointee.bytes = 0
         if node == 0 {
-            let row = makeRow(trailer, value)
-            state.pointee.node = makeRun(prefix, number, row)
+            makeRun(prefix, in: bucket, number, makeRow(trailer, value))
             return state.pointee.bytes
         }
-        state.pointee.node = node
         let run = runs.run(node)
         let memory = runs.memory(run)
         let first = runs.firstNumber(run)
@@ -97,10 +93,11 @@ final class NumberedRunsWriter: @unchecked Sendable {
         return row
     }
 
-    /// A new prefix with its first row. Answers its node.
+    /// A new prefix with its first row.
     private func makeRun(
-        _ prefix: UnsafeRawBufferPointer, _ number: UInt64, _ row: UInt32
-    ) -> UInt32 {
+        _ prefix: UnsafeRawBufferPointer, in bucket: KeyBuckets.Bucket, _ number: UInt64,
+        _ row: UInt32
+    ) {
         let segmentBytes = NumberedRuns.segmentBytes + Self.firstRows * 4
         let run = allocate(NumberedRuns.runBytes + segmentBytes)
         let segment = run + UInt32(NumberedRuns.runBytes)
@@ -113,9 +110,8 @@ final class NumberedRunsWriter: @unchecked Sendable {
         runs.memory(segment).storeBytes(
             of: row, toByteOffset: NumberedRuns.segmentBytes, as: UInt32.self)
         state.pointee.bytes += withUnsafeBytes(of: run) { run in
-            prefixes.insert(key: prefix, trailer: 0, value: run)
+            prefixes.insert(prefix, in: bucket, trailer: 0, value: run)
         }
-        return prefixes.newest
     }
 
     private func fillSegment(_ segment: UInt32, older: UInt32, place: Int, rows: Int) {

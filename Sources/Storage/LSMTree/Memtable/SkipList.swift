@@ -149,9 +149,7 @@ struct SkipList: @unchecked Sendable {
     func node(_ key: UnsafeRawBufferPointer) -> UInt32 { node(key, in: buckets[key]) }
 
     /// The same, for a caller that has the key's bucket.
-    func node(
-        _ key: UnsafeRawBufferPointer, in bucket: UnsafeMutablePointer<Atomic<UInt32>>
-    ) -> UInt32 {
+    func node(_ key: UnsafeRawBufferPointer, in bucket: KeyBuckets.Bucket) -> UInt32 {
         var node = bucket.pointee.load(ordering: .acquiring)
         for _ in 0..<Self.chainMax {
             if node == 0 || KeyOrder.compare(userKey(node), key) == 0 { return node }

@@ -35,7 +35,7 @@ final class SkipListWriter: @unchecked Sendable {
     }
 
     /// The node of the last new key.
-    var newest: UInt32 { list.newest.pointee.load(ordering: .relaxed) }
+    private var newest: UInt32 { list.newest.pointee.load(ordering: .relaxed) }
 
     deinit {
         slabs.deallocate()
@@ -44,9 +44,9 @@ final class SkipListWriter: @unchecked Sendable {
 
     /// Adds a row that is newer than every row of its key. Returns the bytes it took.
     func insert(
-        key: UnsafeRawBufferPointer, trailer: UInt64, value: UnsafeRawBufferPointer
+        _ key: UnsafeRawBufferPointer, in bucket: KeyBuckets.Bucket, trailer: UInt64,
+        value: UnsafeRawBufferPointer
     ) -> Int {
-        let bucket = list.buckets[key]
         let known = list.node(key, in: bucket)
         let versionBytes = SkipList.versionBytes + value.count
         if known != 0 {
