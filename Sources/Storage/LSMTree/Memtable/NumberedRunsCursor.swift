@@ -1,10 +1,14 @@
 import Bytes
 import SortedTable
+import Synchronization
 
 /// Stands on a row of ``NumberedRuns``, among those at or below a sequence, and moves both ways.
 ///
 /// The key of the row is put together in memory that the cursor's owner gives and frees.
 struct NumberedRunsCursor {
+    /// A power of two.
+    private static let rowsAhead: Int = 8
+
     private let runs: NumberedRuns
     private let limit: SequenceNumber
     /// The prefix, the number and the trailer of the row.
@@ -74,7 +78,20 @@ struct NumberedRunsCursor {
 
     /// Moves one row on. Only when on a row.
     @inline(__always)
-    mutating func next() { settleForward(place &+ 1) }
+    mutating func next() {
+        if place & (Self.rowsAhead - 1) == 0 { loadAhead() }
+        settleForward(place &+ 1)
+    }
+
+    /// The rows of a run lie far apart. This way a walk waits for several of them at once.
+    private func loadAhead() {
+        let end = min(place &+ 1 &+ Self.rowsAhead, count, segmentEnd)
+        for ahead in (place &+ 1)..<end {
+            // Swift has no prefetch instruction, but the compiler keeps an atomic load.
+            _ = runs.row(segment, ahead).assumingMemoryBound(to: Atomic<UInt64>.self).pointee
+                .load(ordering: .relaxed)
+        }
+    }
 
     /// Moves one row back. Only when on a row.
     @inline(__always)

@@ -1,3 +1,4 @@
+import SortedTable
 import Synchronization
 
 /// The nodes of a ``SkipList`` that are in their buckets, but not yet in the list.
@@ -7,7 +8,7 @@ import Synchronization
 /// needs the order, usually the flush, sorts that chain and links it in one pass. The writer goes
 /// on meanwhile, because it touches no links of older nodes.
 final class UnlinkedNodes: Sendable {
-    /// A node, and the first bytes of its key.
+    /// A node, and eight bytes of its key.
     private typealias Entry = (head: UInt64, node: UInt32)
 
     private let linker: SkipListLinker
@@ -32,17 +33,31 @@ final class UnlinkedNodes: Sendable {
         }
     }
 
-    /// Sorts by heads first, so that whole keys are compared among few, which stay in the cache.
+    /// Sorts by the first words of the keys, and each group of equal ones by the next word in which
+    /// its keys differ. So whole keys, which lie all over the memory, are rarely compared.
     private func link(_ entries: inout [Entry]) {
         let list = linker.list
         entries.sort { $0.head < $1.head }
         var rest = entries[...]
-        var nodes: [UInt32] = []
-        while let head = rest.first?.head {
-            nodes.removeAll(keepingCapacity: true)
-            while rest.first?.head == head { nodes.append(rest.removeFirst().node) }
-            nodes.sort { KeyOrder.compare(list.userKey($0), list.userKey($1)) < 0 }
-            for node in nodes { linker.link(node) }
+        var group: [Entry] = []
+        while let (head, node) = rest.first {
+            let first = list.userKey(node)
+            var shared = first.count
+            group.removeAll(keepingCapacity: true)
+            while rest.first?.head == head {
+                let entry = rest.removeFirst()
+                shared = min(shared, sharedPrefix(first, list.userKey(entry.node)))
+                group.append(entry)
+            }
+            for place in group.indices {
+                group[place].head = KeyHead.word(list.userKey(group[place].node), shared)
+            }
+            group.sort {
+                $0.head != $1.head
+                    ? $0.head < $1.head
+                    : KeyOrder.compare(list.userKey($0.node), list.userKey($1.node)) < 0
+            }
+            for entry in group { linker.link(entry.node) }
         }
     }
 }

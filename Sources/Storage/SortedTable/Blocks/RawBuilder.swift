@@ -85,7 +85,7 @@ struct RawBuilder: ~Copyable {
 
 /// Bytes that two keys share from their start.
 @inline(__always)
-func sharedPrefix(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Int {
+package func sharedPrefix(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Int {
     let end = min(left.count, right.count)
     guard let a = left.baseAddress, let b = right.baseAddress else { return 0 }
     var index = 0
