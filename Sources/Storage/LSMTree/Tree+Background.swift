@@ -43,14 +43,18 @@ extension Tree {
     /// One table per keyspace that has rows. Nil when the tree closed meanwhile.
     private func flush(_ frozen: FrozenMemtable, _ view: View) throws(TableError) -> [TableHandle]?
     {
+        // A memtable that is nearly full means that writers are busy. They need the processors,
+        // and their next tables will soon have this one merged.
+        let bytes = frozen.memtable.bytes
+        let isEarly = 8 * bytes < 7 * options.memtableBytes
         let flush = SharedFlush(keyspaces: frozen.memtable.parts.count) {
             [self] place, pacer throws(TableError) in
-            try writeTables(of: frozen.memtable.parts[place], at: place, above: view, pacer)
+            try writeTables(
+                of: frozen.memtable.parts[place], at: place, above: view, allowsZstd: isEarly, pacer
+            )
         }
-        // A backup waits for a memtable that was cut early. One that is nearly full means that
-        // writers are busy, and they need the other processors.
-        let bytes = frozen.memtable.bytes
-        if bytes >= options.sliceBytes, 8 * bytes < 7 * options.memtableBytes {
+        // A backup waits for a memtable that was cut early.
+        if bytes >= options.sliceBytes, isEarly {
             compactionLane.submit { [weak flush, compactionPacer] in
                 flush?.work(pacedBy: compactionPacer)
             }
@@ -72,7 +76,8 @@ extension Tree {
 
     /// The part of a flush for one keyspace. Nil when the tree closed meanwhile.
     private func writeTables(
-        of part: Memtable.Part, at place: Int, above view: View, _ pacer: any Pacer
+        of part: Memtable.Part, at place: Int, above view: View, allowsZstd: Bool,
+        _ pacer: any Pacer
     ) throws(TableError) -> [TableHandle]? {
         let own = part.rangeTombstones()
         if part.rows == 0 && own == nil { return [] }
@@ -84,7 +89,7 @@ extension Tree {
         let tombstones = own?.newestTombstones.filter { older.mayHold($0) }
         let output = TableOutput(
             store, options.keyspaces[place], tombstones: tombstones ?? [],
-            usesZstd: store.usesZstd && shape.isLowest(0))
+            usesZstd: allowsZstd && store.usesZstd && shape.isLowest(0))
         var cursor = MergeCursor(capacity: 1, at: InternalKey.sequenceMax)
         cursor.add(MergeSource(part, at: InternalKey.sequenceMax))
         var rewriter = Rewriter(

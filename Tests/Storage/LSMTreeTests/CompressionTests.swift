@@ -28,7 +28,7 @@ struct CompressionTests {
     @Test("zstd comes only to the lowest level that has tables")
     func lowestLevel() throws {
         var options = Harness.manualOptions
-        options.allowsZstd = true
+        (options.allowsZstd, options.memtableBytes) = (true, 1 << 20)
         let stage = try TreeStage(seed: 1, options)
         defer { stage.tree.close() }
         write(stage, conversation: 1)
@@ -40,6 +40,19 @@ struct CompressionTests {
         // Nothing meets the new table down there, yet it is not moved as it is.
         stage.sink(Harness.messages)
         #expect(try encodings(stage) == [[.fields], [.fields]])
+        #expect(try stage.difference() == nil)
+    }
+
+    @Test("a full memtable is flushed with lz4, and gets zstd in its first merge")
+    func busyFlush() throws {
+        var options = Harness.manualOptions
+        (options.allowsZstd, options.memtableBytes) = (true, 3_000)
+        let stage = try TreeStage(seed: 1, options)
+        defer { stage.tree.close() }
+        write(stage, conversation: 1)
+        #expect(try encodings(stage) == [[.lz4]])
+        stage.sink(Harness.messages)
+        #expect(try encodings(stage) == [[.fields]])
         #expect(try stage.difference() == nil)
     }
 }
