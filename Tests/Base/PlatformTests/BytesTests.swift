@@ -49,6 +49,20 @@ import Testing
         #expect(before.bytes == after.bytes)
     }
 
+    @Test("A room keeps only what was written into it, behind what was there")
+    func room() {
+        var writer = ByteWriter(capacity: 0)
+        writer.write(UInt8(9))
+        writer.write(atMost: 100) { room in
+            room.write(7)
+            room.write(varint: 300)
+            room.write(fixed: UInt16(0x0102))
+            room.write(high: 1, low: 2)
+        }
+        let words: [UInt8] = [0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2]
+        #expect(writer.bytes == [9, 7, 0xAC, 2, 2, 1] + words)
+    }
+
     @Test("Every byte of a key counts for its hash", arguments: 1...40)
     func keyedHash(count: Int) {
         let keys = (0...count).map { place in (0..<count).map { UInt8($0 == place ? 1 : 0) } }
