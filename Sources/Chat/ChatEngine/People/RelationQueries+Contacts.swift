@@ -10,7 +10,9 @@ extension RelationQueries {
     private static var rowsPerLookUp: Int { 4 }
 
     /// Those of `users` whose presence the asker may see: the asker, and friends and contacts who
-    /// neither block the asker nor hide. A shard that is down grants nothing.
+    /// neither block the asker nor hide. Contacts share a direct conversation or a small group with
+    /// the asker and have taken part in it: who was only put into one shows nobody whether they are
+    /// there. A shard that is down grants nothing.
     ///
     /// - Parameter likely: a conversation in which to look first. It changes no answer.
     package func showingPresence(
@@ -32,12 +34,6 @@ extension RelationQueries {
         var shown = try company(question).union(peers).filter { try chat.showsPresence($0) }
         if users.contains(asker) { shown.insert(asker) }
         return shown
-    }
-
-    /// Those of `others` who share a direct conversation or a small group with a user and have
-    /// taken part in it: who was only put into one shows nobody whether they are there.
-    package func contacts(of user: UserID, among others: Set<UserID>) throws -> Set<UserID> {
-        try company(CompanyQuestion(user: user, others: others, areContacts: true))
     }
 
     /// Those of `others` who share any conversation with a user: they see each other's names.
