@@ -117,7 +117,9 @@ import Testing
     func removedWhileMoving() throws {
         let store = try BlobWorld.open(SimulatedFileSystem())
         let (hash, location) = (BlobWorld.hash(1), try BlobWorld.put(store, 1, count: 100))
-        _ = try store.write(store.bytes(hash), as: hash, replacing: location)
+        let moved = try BlobStore.ShortBlob(
+            hash: hash, bytes: store.bytes(hash), replaced: location)
+        _ = try store.write([moved])
         store.remove(hash)
         try store.mark()
         #expect(store.hashes.isEmpty && store.garbageBytes == 2 * BlobFormat.recordBytes(100))
