@@ -5,10 +5,6 @@
 /// The start of the path stays in the URL, so that a proxy's rules for it, such as those that keep
 /// strangers from `/admin`, also hold for envelopes.
 package struct CallEnvelope: Equatable, Sendable {
-    /// The status with which a node of 0.5.0 refuses an envelope, without doing anything. Until its
-    /// cluster is upgraded, clients then send the call itself.
-    package static let unknownStatus: Int = 405
-
     private static let roots: [String] = [
         "/v1/users", "/v1/groups", "/v1/invites", "/v1/search", "/v1/conversations", "/hooks",
         "/admin/users", "/admin/invites", "/admin/bots", "/admin/webhooks", "/admin/conversations",
@@ -37,6 +33,16 @@ package struct CallEnvelope: Equatable, Sendable {
     /// Whether a POST to this path is an envelope.
     package static func isPosted(to path: String) -> Bool {
         path.hasSuffix(ending) && roots.contains(String(path.dropLast(ending.count)))
+    }
+
+    /// Whether an answer is that of a node of 0.5.0, which refuses envelopes without doing
+    /// anything. Until its cluster is upgraded, clients then send the call itself.
+    ///
+    /// That release has no route below `/v1/search`, and only its sentence tells that 404 from one
+    /// of the call inside, whose URL must not be sent bare.
+    package static func isUnknown(status: Int, body: @autoclosure () -> [UInt8]) -> Bool {
+        guard status == 404 else { return status == 405 }
+        return ProblemCodec.refusal(json: body())?.detail == "there is nothing at this path"
     }
 
     /// The call inside; nil if the first line is not that of an envelope.

@@ -220,7 +220,9 @@ struct OperatorAccess: Sendable {
         if let envelope = CallEnvelope(around: method, path, body: body ?? []) {
             let answer = try await call(
                 envelope.path, method: "POST", bytes: envelope.body, seconds: seconds)
-            if answer.status != CallEnvelope.unknownStatus { return answer }
+            if !CallEnvelope.isUnknown(status: answer.status, body: Array(answer.body)) {
+                return answer
+            }
         }
         return try await call(path, method: method, bytes: body, seconds: seconds)
     }

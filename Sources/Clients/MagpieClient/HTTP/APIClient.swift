@@ -36,7 +36,7 @@ package struct APIClient: Sendable {
             var call = HTTPCall(search, token: token, encoding)
             (call.method, call.path, call.body) = ("POST", envelope.path, envelope.body)
             let reply = try await http.call(call)
-            if reply.status != CallEnvelope.unknownStatus {
+            if !CallEnvelope.isUnknown(status: reply.status, body: reply.body) {
                 return try search.decode(reply.successfulBody(), encoding)
             }
         }
