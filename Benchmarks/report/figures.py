@@ -43,7 +43,7 @@ def centre(values: Values) -> str:
 
 
 def exact(values: Values) -> str:
-    return f"{median(values):,.1f}" if values else NONE
+    return f"{median(values):,.{1 if median(values) >= 10 else 3}f}" if values else NONE
 
 
 def spread(values: Values, around: float | None = None) -> str:

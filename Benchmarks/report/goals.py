@@ -38,6 +38,11 @@ def over(workload: str, engine: str = "magpie") -> Measure:
     return Measure(f"over that of {workload}", of)
 
 
+OVER_BASELINE = Measure(
+    "over the baseline", lambda row, _: divided(row.of(), row.of("baseline"))[1]
+)
+
+
 @dataclass
 class Verdict:
     """What became of a goal."""
@@ -187,10 +192,20 @@ GOALS: dict[str, list[Goal]] = {
         NO_ERRORS,
     ],
 }
+# These count only in a run with a baseline, which should be release 0.5.0.
+BASELINE_GOALS: dict[str, list[Goal]] = {
+    "cost": [
+        Goal("batch, 3 nodes, *", "instructions", OVER_BASELINE, at_most=0.65),
+        Goal("lone, 3 nodes, *", "system calls|thread switches", OVER_BASELINE, at_most=0.5),
+    ],
+}
 
 
 def judge(suite: str, rows: list[Row]) -> list[Verdict]:
-    return [verdict for goal in GOALS.get(suite, []) for verdict in goal.verdicts(rows)]
+    chosen = GOALS.get(suite, [])
+    if any(row.of("baseline") for row in rows):
+        chosen = chosen + BASELINE_GOALS.get(suite, [])
+    return [verdict for goal in chosen for verdict in goal.verdicts(rows)]
 
 
 def table(verdicts: list[Verdict]) -> Table:

@@ -18,6 +18,7 @@ from .figures import (
     centre,
     distinct,
     divided,
+    exact,
     find,
     matches,
     middle,
@@ -49,8 +50,6 @@ class Figures:
     headline: str = ""
     # The workloads whose figures a terminal lists in full.
     listed: str = "*"
-    # Counts do not vary as times do, so a terminal shows all their digits.
-    is_exact: bool = False
     # The tables of a terminal by their titles, if a line for each figure would be too many.
     digest: dict[str, Table] = field(default_factory=dict)
     verdicts: list[goals.Verdict] = field(default_factory=list)
@@ -220,17 +219,27 @@ def width(rows: list[Row]) -> Figures:
         return table(sorted(own, key=lambda one: -median(cell(one, metric).of()))[:10])
 
     daily = table([name for name in names if matches(name, DAILY)])
-    growth, cost = worst("growth beyond bytes", False), worst(times[-1], False)
+    growth, dearest = worst("growth beyond bytes", False), worst(times[-1], False)
     commands = worst(times[-1], True)
     return Figures(
-        tables={"daily": daily, "growth": growth, "cost": cost, "commands": commands},
+        tables={"daily": daily, "growth": growth, "cost": dearest, "commands": commands},
         digest={
             "All rows": table(names),
             "The commands that cost most": commands,
-            "The requests that cost most": cost,
+            "The requests that cost most": dearest,
             "The requests that grow most": growth,
         },
     )
+
+
+def cost(rows: list[Row]) -> Figures:
+    # Counts do not vary as times do, so a terminal shows all their digits.
+    everything = by_engine(rows, exact)
+    if any(row.of("baseline") for row in rows):
+        everything.head.append(goals.OVER_BASELINE.words.capitalize())
+        for row, cells in zip(rows, everything.rows):
+            cells.append(number(goals.OVER_BASELINE.of(row, rows)))
+    return Figures(tables={"counts": by_metric(rows)}, digest={"All figures": everything})
 
 
 def sized(key: str, metrics: str) -> Callable[[list[Row]], Figures]:
@@ -247,7 +256,7 @@ SUITES: dict[str, Callable[[list[Row]], Figures]] = {
     **{suite.__name__: suite for suite in (storage, search, presence, blobs, replication, chat)},
     **SIZED,
     "width": width,
-    "cost": lambda rows: Figures({}, {"counts": by_metric(rows)}, is_exact=True),
+    "cost": cost,
 }
 
 

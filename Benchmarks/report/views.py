@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from html import escape
 
 from . import goals, plots, suites
-from .figures import Group, Row, Table, by_engine, by_size, centre, collect, exact, select, spread
+from .figures import Group, Row, Table, by_engine, by_size, centre, collect, select, spread
 from .records import Output
 
 LEGEND = (
@@ -82,7 +82,7 @@ def run(suite: str, output: Output, is_brief: bool) -> View:
     else:
         listed = select(rows, figures.listed if is_brief else "*")
         has_peer = any(row.peer for row in rows)
-        cell = exact if figures.is_exact else centre if has_peer else spread
+        cell = centre if has_peer else spread
         everything = by_engine(listed, cell, is_judged=has_peer)
         legend, drawn = LEGEND, groups
     tables = {"All figures": everything} | {group.title: group.table() for group in groups}

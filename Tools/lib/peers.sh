@@ -80,7 +80,10 @@ get_presence_peers() {
     command -v redis-server >/dev/null || try_packages redis-server
 }
 
-get_cost_peers() { install_packages valgrind gcc; }
+get_cost_peers() {
+    install_packages valgrind gcc
+    try_packages linux-perf
+}
 
 get_blobs_peers() {
     try_packages nginx openssl

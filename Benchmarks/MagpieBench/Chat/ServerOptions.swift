@@ -53,6 +53,11 @@ struct ServerOptions: ParsableArguments {
         }
     }
 
+    /// Reads the numbers of data shards that `magpie cluster` takes, after commas.
+    static func shardCounts(_ list: String) throws -> [Int] {
+        try numbers(list, in: 1...64, "--shards").distinct
+    }
+
     /// Reads numbers after commas.
     static func numbers(_ list: String, in range: ClosedRange<Int>, _ option: String) throws
         -> [Int]

@@ -20,11 +20,11 @@ final class CostLink: MagpieSocket {
     }
 
     /// Sends a message into one of the user's conversations.
-    func send(_ number: UInt64, to conversation: Int) {
+    func send(_ number: UInt64, _ text: String, to conversation: Int) {
         let request = MessageRequest.send(
             .conversation(user.conversations[conversation]),
             cid: ClientMessageID(high: SplitMix64.mix(number), low: SplitMix64.mix(~number)),
-            content: MessageContent(text: String(decoding: Bodies.body(number), as: UTF8.self)))
+            content: MessageContent(text: text))
         write(ClientFrame(id: "\(number)", body: .message(request)))
     }
 

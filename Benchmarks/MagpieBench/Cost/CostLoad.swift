@@ -17,9 +17,7 @@ enum CostLoad: String, CaseIterable, Sendable {
     /// After so many steps, batches have visited every group.
     static let stepsForAllGroups = groupsPerPerson / framesPerSocket
 
-    var steps: Int { self == .lone ? 480 : 25 }
     var messagesPerStep: Int { turns(of: 0).count }
-    var messages: Int { steps * messagesPerStep }
     /// What a step takes by the server's clock: 1,000 lone messages a second, or 4,800 in batches.
     var stepMs: Int { self == .lone ? 1 : 10 }
 

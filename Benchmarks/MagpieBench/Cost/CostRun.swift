@@ -3,92 +3,87 @@ import MagpieClient
 import NIOCore
 import NIOPosix
 
-/// Counts the messages of one program. docs/benchmarks/cost.md explains the method.
+/// Counts the messages of one program, in one setup and with one counter. docs/benchmarks/cost.md
+/// explains the method.
 final class CostRun {
     private static let patienceSeconds = 120
 
     private let program: String
-    private let number: Int
-    private let options: CostCommand
-    private let progress: Progress
-    private let directory: String
+    private let setup: CostSetup
+    private let counter: any CostCounter
+    private let port: Int
+    private let text: @Sendable (UInt64) -> String
     private let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.any()
-    private let callgrind: Callgrind
-    private let clock: HeldClock
     private let nodes: MagpieNodes
     private var sentCount: UInt64 = 0
 
-    /// The steps that one run reports: its start, the idle server, each warm-up and each count.
-    static func steps(of options: CostCommand) -> Int {
-        2 + options.encodings.count * (1 + options.loads.count)
-    }
-
-    /// Starts the server. Programs are numbered from 1.
+    /// Starts the nodes. `text` gives each message its text, by its number.
     init(
-        _ program: String, number: Int, _ options: CostCommand, in root: String,
-        _ progress: Progress
+        _ program: String, _ setup: CostSetup, _ counter: any CostCounter, directory: String,
+        port: Int, text: @escaping @Sendable (UInt64) -> String
     ) throws {
         self.program = program
-        self.number = number
-        self.options = options
-        self.progress = progress
-        progress.step("starting \(program) under valgrind")
-        directory = try Files.makeDirectory("\(root)/\(number)")
-        callgrind = Callgrind(in: directory)
-        clock = try HeldClock(in: directory)
+        self.setup = setup
+        self.counter = counter
+        self.port = port
+        self.text = text
+        // Strong hashes would take minutes under valgrind, and the scrub is no message's work.
+        // `magpie cluster` has an option for neither, and hands only this variable on.
         let launch = MagpieNodes.Launch(
-            wrapper: ["/usr/bin/env", "SWIFT_DETERMINISTIC_HASHING=1"] + clock.environment
-                + callgrind.launcher,
-            // Strong hashes would take minutes under valgrind, and the scrub is no message's work.
-            options: ["--password-hashing", "weak", "--scrub", "0"])
+            wrapper: ["/usr/bin/env", "MAGPIE_PASSWORD_HASHING=weak"] + counter.wrapper,
+            options: setup == .single ? ["--scrub", "0"] : [],
+            patienceSeconds: 2 * Self.patienceSeconds)
         nodes = try MagpieNodes(
-            program, count: 1, directory: directory, port: options.servers.port, loop: loop,
-            launch: launch)
+            program, count: setup.nodes, shards: setup.shards, directory: directory, port: port,
+            loop: loop, launch: launch)
     }
 
-    /// Counts everything, and ends the server.
-    func perform(_ report: Report) throws {
-        defer {
-            // A graceful stop waits for timers, and the clock is held.
-            nodes.process.kill()
-            nodes.stop()
-        }
-        do { try countAll(report) } catch {
+    /// Counts the loads, and ends the nodes. Returns the figures by workload.
+    func perform(_ loads: [CostLoad], _ encodings: [CostEncoding], note: (String) -> Void) throws
+        -> [String: [Figure]]
+    {
+        // A graceful stop waits for timers, and the clock may be held.
+        defer { nodes.kill() }
+        do { return try countAll(loads, encodings, note) } catch {
             let ending =
                 nodes.process.isRunning ? "" : "; it ended with: \(nodes.process.lastWords)"
-            throw EngineError("\(program): \(error)\(ending)")
+            throw EngineError("\(program), \(setup.title): \(error)\(ending)")
         }
     }
 
-    private var server: Int32 { nodes.process.identifier }
-
-    private func countAll(_ report: Report) throws {
-        let version = PeerProgram.version(program, log: directory + "/version.log")
-        let engine = number == 1 ? "magpie" : "program \(number)"
-        report.describe(engine, version: version, settings: program)
+    private func countAll(
+        _ loads: [CostLoad], _ encodings: [CostEncoding], _ note: (String) -> Void
+    ) throws -> [String: [Figure]] {
+        note("creating groups")
         let users = try loop.wait { [api = nodes.clients[0]] in try await Self.populate(api) }
-        try clock.hold()
-        try callgrind.begin(in: server)
+        try counter.begin(in: nodes.servers)
         var knownIdle: IdleCost?
-        for encoding in options.encodings {
-            progress.step("warming up, \(encoding)")
-            let sockets = CostSockets(encoding, users, port: options.servers.port, on: loop)
+        var figures: [String: [Figure]] = [:]
+        for encoding in encodings {
+            note("warming up, \(encoding)")
+            let sockets = CostSockets(encoding, users, ports: port..<port + setup.nodes, on: loop)
             defer { sockets.close() }
             try awaitAnswers(on: sockets)
             try play(.batch, steps: CostLoad.stepsForAllGroups, on: sockets)
             try play(.lone, steps: CostLoad.people, on: sockets)
+            if setup.flushes(after: .batch) { try nodes.flush() }
             try settle()
             let idle = try knownIdle ?? countIdle()
             knownIdle = idle
-            for load in options.loads {
-                progress.step("counting \(load), \(encoding)")
-                let sample = try count("\(load)-\(encoding)") {
-                    try play(load, steps: load.steps, on: sockets)
+            // A flush must find only the rows of its own load, so such a load comes first.
+            for load in loads.filter(setup.flushes) + loads.filter({ !setup.flushes(after: $0) }) {
+                let workload = setup.workload(load, encoding)
+                note("counting \(workload)")
+                let steps = setup.steps(of: load, isSlowed: counter.clock != nil)
+                let sample = try count(workload) {
+                    try play(load, steps: steps, on: sockets)
+                    if setup.flushes(after: load) { try nodes.flush() }
                     try settle()
                 }
-                report.add("\(load), \(encoding)", engine, idle.figures(of: sample, load))
+                figures[workload] = idle.figures(of: sample, messages: steps * load.messagesPerStep)
             }
         }
+        return figures
     }
 
     /// Each person has groups with the next one.
@@ -106,54 +101,60 @@ final class CostRun {
     }
 
     private func countIdle() throws -> IdleCost {
-        progress.step("counting the idle server")
-        return IdleCost(
-            settling: try count("idle", settle),
-            waiting: try callgrind.sample(server) { Pause.seconds(5) })
+        IdleCost(
+            settling: try count(setup == .single ? "idle" : "idle, \(setup.title)", settle),
+            waiting: try counter.sample(nodes.servers, named: nil) { Pause.seconds(3) })
     }
 
-    private func count(_ name: String, _ work: () throws -> Void) throws -> CostSample {
-        let sample = try callgrind.sample(server, during: work)
-        if let folder = options.profiles {
-            try Files.write(
-                Files.text(callgrind.lastProfile), to: "\(folder)/\(number)-\(name).callgrind")
-        }
-        return sample
+    private func count(_ title: String, _ work: () throws -> Void) throws -> CostSample {
+        let name = title.split { ", ".contains($0) }.joined(separator: "-")
+        return try counter.sample(nodes.servers, named: name, during: work)
     }
 
     // MARK: Steps
 
     private func play(_ load: CostLoad, steps: Int, on sockets: CostSockets) throws {
         for turns in (0..<steps).map(load.turns) {
-            try clock.advance(milliseconds: load.stepMs)
-            // The server would otherwise race with the client, and cut each batch elsewhere.
-            if turns.count > 1 { nodes.process.suspend() }
-            try sockets.send(turns, from: sentCount)
-            if turns.count > 1 { nodes.process.resume() }
+            try counter.clock?.advance(milliseconds: load.stepMs)
+            let send = { try sockets.send(turns, from: self.sentCount, text: self.text) }
+            // The nodes would otherwise race with the client, and cut each batch elsewhere. At full
+            // speed they must do so, since a stop would add switches and calls to every thread.
+            if turns.count > 1, counter.clock != nil {
+                try nodes.whileSuspended(send)
+            } else {
+                try send()
+            }
             sentCount += UInt64(turns.count)
             try awaitAnswers(on: sockets)
         }
     }
 
-    /// A server may wait for a moment before it answers, so its clock creeps on meanwhile.
+    /// A node may wait for a moment before it answers, so a held clock creeps on meanwhile.
     private func awaitAnswers(on sockets: CostSockets) throws {
         for _ in 0..<Self.patienceSeconds {
             if try sockets.wait(.seconds(1)) { return }
-            try clock.advance(milliseconds: 1)
+            try counter.clock?.advance(milliseconds: 1)
         }
         throw EngineError("no answer within \(Self.patienceSeconds) seconds")
     }
 
-    /// Lets the server do what it has put off, such as indexing and pushes, and what that causes.
+    /// Lets the nodes do what they have put off, such as indexing and pushes, and what that causes.
     private func settle() throws {
-        for milliseconds in [5_000, 1_000] {
+        guard let clock = counter.clock else { return try awaitRest() }
+        for milliseconds in setup.jumpsMs {
             try clock.advance(milliseconds: milliseconds)
-            let isQuiet = Pause.until(Self.patienceSeconds) {
-                let before = ServerMeter.cpuSeconds(of: server)
-                Pause.seconds(1)
-                return ServerMeter.cpuSeconds(of: server) - before < 0.045
-            }
-            guard isQuiet else { throw EngineError("the server does not come to rest") }
+            try awaitRest()
         }
+    }
+
+    private func awaitRest() throws {
+        let isQuiet = Pause.until(Self.patienceSeconds) {
+            let before = nodes.servers.map(ServerMeter.cpuSeconds)
+            Pause.seconds(1)
+            return zip(nodes.servers, before).allSatisfy {
+                ServerMeter.cpuSeconds(of: $0) - $1 < 0.045
+            }
+        }
+        guard isQuiet else { throw EngineError("the nodes do not come to rest") }
     }
 }

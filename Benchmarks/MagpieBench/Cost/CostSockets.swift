@@ -16,25 +16,33 @@ final class CostSockets: @unchecked Sendable {
     private let awaited = Mutex(Awaited())
     private var links: [CostLink] = []
 
-    /// Begins to connect and sign in.
-    init(_ encoding: CostEncoding, _ users: [MagpieLink.User], port: Int, on loop: any EventLoop) {
+    /// Begins to connect and sign in. The people are dealt to the ports.
+    init(
+        _ encoding: CostEncoding, _ users: [MagpieLink.User], ports: Range<Int>,
+        on loop: any EventLoop
+    ) {
         self.loop = loop
         expect(users.count)
         loop.execute { [self] in
             links = users.enumerated().map { person, user in
-                CostLink(encoding.wire, user: user, port: port, seed: UInt64(person), report: take)
+                let port = ports.lowerBound + person % ports.count
+                let link = CostLink(
+                    encoding.wire, user: user, port: port, seed: UInt64(person), report: take)
+                link.connect(port: port, on: loop)
+                return link
             }
-            for link in links { link.connect(port: port, on: loop) }
         }
     }
 
     /// Returns when the kernel has the frames. The messages are numbered from `first`.
-    func send(_ turns: [CostLoad.Turn], from first: UInt64) throws {
+    func send(
+        _ turns: [CostLoad.Turn], from first: UInt64, text: @escaping @Sendable (UInt64) -> String
+    ) throws {
         // Each is answered, and delivered to the other member.
         expect(2 * turns.count)
         try loop.submit { [self] in
             for (turn, number) in zip(turns, first...) {
-                links[turn.person].send(number, to: turn.group)
+                links[turn.person].send(number, text(number), to: turn.group)
             }
         }.wait()
         // The links have queued their flushes before this task.

@@ -1,10 +1,10 @@
 import Foundation
 
-/// The monotonic clock of another process, which moves only when the benchmark says so.
+/// The monotonic clock of other processes, which moves only when the benchmark says so.
 ///
 /// Valgrind slows a server down about a hundred times, and more on a busy machine. By a real
 /// clock, its timers would fire for nearly every message, and its time slices would cut batches
-/// short. So the process preloads a library that reads the time from a shared file.
+/// short. So each process preloads a library that reads the time from a shared file.
 final class HeldClock {
     /// The variables that the process needs, as `env` takes them.
     let environment: [String]
@@ -53,6 +53,7 @@ final class HeldClock {
         #include <stdint.h>
         #include <stdlib.h>
         #include <sys/mman.h>
+        #include <sys/prctl.h>
         #include <sys/syscall.h>
         #include <sys/timerfd.h>
         #include <unistd.h>
@@ -63,6 +64,11 @@ final class HeldClock {
 
         static int64_t count(Time time) { return time.tv_sec * second + time.tv_nsec; }
         static Time split(int64_t count) { return (Time){count / second, count % second}; }
+
+        // Once the benchmark is gone, a graceful stop would wait for the clock forever.
+        __attribute__((constructor)) static void endWithParent(void) {
+            prctl(PR_SET_PDEATHSIG, SIGKILL);
+        }
 
         // The time at which the clock is held, or 0 while it runs.
         static int64_t held(void) {

@@ -1,6 +1,6 @@
-/// What a process did in a span of time.
+/// What some nodes did in a span of time.
 struct CostSample: Equatable, Sendable {
-    let counts: CallgrindCounts
+    let counts: [CostMetric: Int]
     /// Real time, not that of the server's clock.
     let seconds: Double
 }
@@ -9,23 +9,20 @@ struct CostSample: Equatable, Sendable {
 struct IdleCost: Sendable {
     /// The server's clock moved as it does after the messages of a load.
     let settling: CostSample
-    /// The server's clock stood still.
+    /// Only real time passed.
     let waiting: CostSample
 
-    /// What one message costs. `sample` holds all messages of the load.
-    func figures(of sample: CostSample, _ load: CostLoad) -> [Figure] {
-        let counts = [
-            ("instructions", \CallgrindCounts.instructions), ("allocations", \.allocations),
-        ]
-        return counts.map { metric, count in
-            Figure(metric, "per message", excess(of: sample, in: count) / Double(load.messages))
+    /// What one message costs. `sample` holds so many.
+    func figures(of sample: CostSample, messages: Int) -> [Figure] {
+        CostMetric.allCases.filter { sample.counts[$0] != nil }.map {
+            Figure($0.rawValue, "per message", excess(of: sample, in: $0) / Double(messages))
         }
     }
 
     /// What is left of a sample without the idle server's share.
-    private func excess(of sample: CostSample, in count: KeyPath<CallgrindCounts, Int>) -> Double {
-        let perSecond = Double(waiting.counts[keyPath: count]) / waiting.seconds
-        return Double(sample.counts[keyPath: count] - settling.counts[keyPath: count])
+    private func excess(of sample: CostSample, in metric: CostMetric) -> Double {
+        let perSecond = Double(waiting.counts[metric, default: 0]) / waiting.seconds
+        return Double(sample.counts[metric, default: 0] - settling.counts[metric, default: 0])
             - perSecond * (sample.seconds - settling.seconds)
     }
 }

@@ -66,17 +66,6 @@ final class ChildProcess {
         kill()
     }
 
-    /// SIGSTOP; returns when it has taken effect.
-    func suspend() {
-        guard process.isRunning else { return }
-        Glibc.kill(identifier, SIGSTOP)
-        _ = Pause.until(10) { ServerMeter.isSuspended(identifier) || !process.isRunning }
-    }
-
-    func resume() {
-        if process.isRunning { Glibc.kill(identifier, SIGCONT) }
-    }
-
     /// Sends a signal that ends it, if it still runs; returns when it has ended.
     func kill(_ signal: Int32 = SIGKILL) {
         if process.isRunning { Glibc.kill(identifier, signal) }
@@ -91,11 +80,13 @@ enum Pause {
     static func seconds(_ count: Double) { _ = Latch(1).wait(.milliseconds(Int64(count * 1_000))) }
 
     /// Asks until `condition` holds; false after `seconds`.
-    static func until(_ seconds: Int, _ condition: () throws -> Bool) rethrows -> Bool {
+    static func until(_ seconds: Int, everyMs: Int = 50, _ condition: () throws -> Bool) rethrows
+        -> Bool
+    {
         let end = Meter.now() &+ UInt64(seconds) * 1_000_000_000
         while Meter.now() < end {
             if try condition() { return true }
-            milliseconds(50)
+            milliseconds(everyMs)
         }
         return false
     }
@@ -154,6 +145,12 @@ struct ServerMeter {
     }
 
     static func isSuspended(_ process: Int32) -> Bool { status(of: process).first == "T" }
+
+    /// A zombie has ended if it is the last of its threads, whose number is field 20.
+    static func hasEnded(_ process: Int32) -> Bool {
+        let fields = status(of: process)
+        return fields.isEmpty || fields.first == "Z" && fields.dropFirst(17).first == "1"
+    }
 
     static func cpuSeconds(of process: Int32) -> Double {
         // utime, stime, cutime and cstime are fields 14 to 17.

@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import Foundation
+import Glibc
 import MagpieClient
 import NIOCore
 import WireProtocol
@@ -26,6 +27,8 @@ final class MagpieNodes {
         var options: [String] = []
         /// With it, a single node speaks TLS.
         var certificate: LoopbackCertificate?
+        /// How long the nodes may take to become ready.
+        var patienceSeconds: Int = 60
     }
 
     /// `cluster.json`, of which this is needed.
@@ -57,7 +60,9 @@ final class MagpieNodes {
         }
         let process = try ChildProcess.server(
             words[0], Array(words.dropFirst()), log: "\(directory)/magpie.log")
-        let isReady = Pause.until(60) { process.hasSaid("ready") || !process.isRunning }
+        let isReady = Pause.until(launch.patienceSeconds) {
+            process.hasSaid("ready") || !process.isRunning
+        }
         guard isReady, process.isRunning else {
             let words = process.lastWords
             process.stop()
@@ -78,6 +83,9 @@ final class MagpieNodes {
             .map { HTTPClient($0, trust: trust, on: loop, connectionsMax: 32) }
     }
 
+    /// A number of data shards as results name it.
+    static func title(shards: Int) -> String { "\(shards) shard\(shards == 1 ? "" : "s")" }
+
     /// A caller of each node.
     var clients: [APIClient] { pools.map { APIClient($0, .binary) } }
 
@@ -93,6 +101,25 @@ final class MagpieNodes {
         ]
         return try ChildProcess.output(
             program, ["admin"] + words + access, log: directory + "/admin.log")
+    }
+
+    /// Has every node write its memtable to tables. Its search index then commits too.
+    func flush() throws {
+        for node in servers.indices { _ = try admin(["flush"], at: node) }
+    }
+
+    /// Keeps the nodes from running during `body`.
+    func whileSuspended(_ body: () throws -> Void) rethrows {
+        signalServers(SIGSTOP)
+        defer { signalServers(SIGCONT) }
+        _ = Pause.until(10, everyMs: 1) { servers.allSatisfy(ServerMeter.isSuspended) }
+        try body()
+    }
+
+    private func signalServers(_ signal: Int32) {
+        // Once the process has ended, its numbers may be those of others.
+        guard process.isRunning else { return }
+        for server in servers { Glibc.kill(server, signal) }
     }
 
     func dataDirectory(of node: Int) -> String {
@@ -140,6 +167,14 @@ final class MagpieNodes {
     func stop() {
         for pool in pools { try? pool.close().wait() }
         process.stop()
+    }
+
+    /// Ends the nodes without a graceful stop. Returns when their ports are free.
+    func kill() {
+        signalServers(SIGKILL)
+        process.kill()
+        _ = Pause.until(20) { servers.allSatisfy(ServerMeter.hasEnded) }
+        stop()
     }
 }
 

@@ -358,6 +358,20 @@ def test_width_ranks_requests_by_the_growth_that_their_bytes_do_not_explain(tmp_
     assert any(line.endswith("≤ 1.2 | 3.00 (missed in 1 of 2) |") for line in lines)
 
 
+def test_cost_has_ratios_and_goals_only_beside_a_baseline(tmp_path):
+    path = tmp_path / "cost.jsonl"
+    batch = ("cost", "batch, 3 nodes, 1 shard", "instructions", "per message")
+    lone = ("cost", "lone, 3 nodes, 1 shard", "system calls", "per message")
+    path.write_text(records(*batch, magpie=[120_000]))
+    assert "Goals" not in render("cost", path)[1]
+    text = records(*batch, magpie=[120_000], baseline=[200_000])
+    path.write_text(text + records(*lone, magpie=[48], baseline=[60]))
+    _, lines = render("cost", path)
+    assert any(line.endswith("| 120,000.0 | 200,000.0 | 0.600 |") for line in lines)
+    assert any(line.endswith("| met | ≤ 0.65 | 0.600 |") for line in lines)
+    assert any(line.endswith("| **missed** | ≤ 0.5 | 0.800 |") for line in lines)
+
+
 @pytest.mark.parametrize("end", ["\n", "\r\n"])
 def test_the_overview_shows_a_loss_and_names_a_store_without_results(tmp_path, end):
     assert "has no results" in render("overview", tmp_path)[0].stderr

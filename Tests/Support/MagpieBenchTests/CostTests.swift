@@ -57,7 +57,7 @@ struct CostTests {
 
     private func sample(_ instructions: Int, _ allocations: Int, seconds: Double) -> CostSample {
         CostSample(
-            counts: CallgrindCounts(instructions: instructions, allocations: allocations),
+            counts: [.instructions: instructions, .allocations: allocations],
             seconds: seconds)
     }
 
@@ -83,17 +83,45 @@ struct CostTests {
         let busy = sample(
             1_200 * 90_000 + 1_500_000 + (seconds - 2) * 30_000,
             1_200 * 25 + 700 + (seconds - 2) * 10, seconds: Double(seconds))
-        let figures = idle.figures(of: busy, .batch)
+        let figures = idle.figures(of: busy, messages: 1_200)
         #expect(figures.map(\.metric) == ["instructions", "allocations"])
         #expect(figures.map(\.value) == [90_000, 25])
     }
 
     @Test("Each load spreads evenly over all groups", arguments: CostLoad.allCases)
     func spread(load: CostLoad) {
-        let steps = (0..<load.steps).map(load.turns)
-        #expect(steps.allSatisfy { Set($0).count == load.messagesPerStep })
-        let groups = Dictionary(grouping: steps.joined()) { $0 }
-        #expect(groups.count == CostLoad.people * CostLoad.groupsPerPerson)
-        #expect(groups.values.allSatisfy { $0.count * groups.count == load.messages })
+        for setup in [CostSetup.single, .cluster(shards: 16)] {
+            for isSlowed in [false, true] {
+                let steps = (0..<setup.steps(of: load, isSlowed: isSlowed)).map(load.turns)
+                #expect(steps.allSatisfy { Set($0).count == load.messagesPerStep })
+                let groups = Dictionary(grouping: steps.joined()) { $0 }
+                #expect(groups.count == CostLoad.people * CostLoad.groupsPerPerson)
+                #expect(Set(groups.values.map(\.count)).count == 1)
+            }
+        }
+    }
+
+    @Test("Both kinds of sync are added, and an event that perf has not counted is an error")
+    func perfOutput() throws {
+        let text = """
+            # started on a day
+
+            146400,,raw_syscalls:sys_enter,1920467263,100.00,,
+            7200,,syscalls:sys_enter_fdatasync,1920467263,100.00,,
+            6,,syscalls:sys_enter_fsync,1920467263,100.00,,
+
+            """
+        let counts = try KernelCounter.calls(inPerfOutput: text)
+        #expect(counts == [.systemCalls: 146_400, .syncs: 7_206])
+        for damaged in ["", text.replacing("7200", with: "<not supported>")] {
+            #expect(throws: EngineError.self) { try KernelCounter.calls(inPerfOutput: damaged) }
+        }
+    }
+
+    @Test("A thread's switches are the voluntary ones and the others")
+    func switches() {
+        let status = "Name:\tlog\nvoluntary_ctxt_switches:\t150\nnonvoluntary_ctxt_switches:\t545\n"
+        #expect(KernelCounter.switches(inStatus: status) == 695)
+        #expect(KernelCounter.switches(inStatus: "") == nil)
     }
 }
