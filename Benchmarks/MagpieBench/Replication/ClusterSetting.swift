@@ -10,6 +10,8 @@ struct ClusterSetting: Sendable {
     /// The first of the ports that it may use: the servers', with 1,000 more between the servers.
     let port: Int
     let connections: Int
+    /// Magpie's data shards; nil for its default.
+    let shards: Int?
     let options: ReplicationCommand
     /// Messages carry ids by which a repeat is recognised; NATS alone, the others cannot but do it.
     let isDeduplicated: Bool

@@ -23,7 +23,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     }
 
     /// Settings in words.
-    static func settings(groups: Int, members: Int, shards: Int?) -> String {
+    static func settings(groups: Int, members: Int, shards: String?) -> String {
         """
         magpie cluster --nodes 3 --rate-limits off\(shards.map { " --shards \($0)" } ?? ""); \
         \(groups) groups of \(members) (the sender, the others away); connections dealt to the nodes
@@ -32,7 +32,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
 
     func start() throws {
         let nodes = try MagpieNodes(
-            setting.program, count: ClusterSetting.servers, shards: setting.options.shards,
+            setting.program, count: ClusterSetting.servers, shards: setting.shards,
             directory: setting.directory,
             port: setting.port, loop: setting.loop)
         self.nodes = nodes
@@ -92,6 +92,8 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
         }
         return verdict
     }
+
+    func flush() throws { try nodes?.flush() }
 
     func stop() { nodes?.stop() }
 }

@@ -17,12 +17,16 @@ protocol ReplicaCluster: LinkSource {
     func verify(last: UInt64, open: Set<UInt64>, survivor: Int) throws -> Verdict
     /// Measures how soon a message can be found; nil for an engine without search.
     var searchProbe: SearchProbe? { get }
+    /// Begins the work for past messages that would otherwise wait for later ones.
+    func flush() throws
     /// Stops what still runs.
     func stop()
 }
 
 extension ReplicaCluster {
     var searchProbe: SearchProbe? { nil }
+
+    func flush() throws {}
 }
 
 /// What stands of the messages that were acknowledged.

@@ -19,6 +19,7 @@ struct ReplicationCommand: ParsableCommand {
             Examples:
               magpie-bench replication
               magpie-bench replication --engines magpie,etcd --in-flight 1,64 --seconds 2
+              magpie-bench replication --engines magpie,etcd --shards 1,16 --repetitions 5
               magpie-bench replication --repetitions 5 --seconds 10 --json > results.jsonl
               magpie-bench replication --kills 0 --nats-server ~/.local/bin/nats-server
               magpie-bench replication --repetitions 0 --kills 5
@@ -51,8 +52,12 @@ struct ReplicationCommand: ParsableCommand {
     @Option(help: "Magpie: members of each group; all but the sender are away.")
     var members = 2
 
-    @Option(help: "Magpie: data shards; otherwise its default.")
-    var shards: Int?
+    @Option(
+        help: """
+            Magpie: data shards, numbers after commas; otherwise its default. The first is \
+            compared with the other engines, and killed.
+            """)
+    var shards: String?
 
     @Option(help: "NATS: streams to which messages are dealt.")
     var natsStreams = 1
@@ -79,7 +84,7 @@ struct ReplicationCommand: ParsableCommand {
     var json = false
 
     func validate() throws {
-        try validating { _ = try (ReplicationEngine.parse(engines), levels()) }
+        try validating { _ = try (ReplicationEngine.parse(engines), levels(), shardCounts()) }
         let isPositive = seconds > 0 && warmUp >= 0 && (connections ?? 1) > 0 && conversations > 0
         guard isPositive, natsStreams > 0, repetitions >= 0, kills >= 0 else {
             throw ValidationError("numbers must not be negative, and most of them not zero")
@@ -95,6 +100,12 @@ struct ReplicationCommand: ParsableCommand {
 
     func levels() throws -> [Int] {
         try ServerOptions.numbers(inFlight, in: 1...100_000, "--in-flight")
+    }
+
+    /// Nil stands for Magpie's default.
+    func shardCounts() throws -> [Int?] {
+        guard let shards else { return [nil] }
+        return try ServerOptions.shardCounts(shards)
     }
 
     func run() throws {

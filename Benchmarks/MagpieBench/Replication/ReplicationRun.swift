@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import NIOCore
 import NIOPosix
@@ -8,8 +9,16 @@ final class ReplicationRun {
     /// Messages under way when a leader is killed.
     static let killInFlight = 64
 
+    /// An engine, and for Magpie one number of shards.
+    struct Contender: Equatable {
+        let engine: ReplicationEngine
+        var shards: Int?
+        /// What its workloads' names end with. Its figures are reported under each.
+        var endings: [String] = [""]
+    }
+
     private let options: ReplicationCommand
-    private let engines: [ReplicationEngine]
+    private let contenders: [Contender]
     private let levels: [Int]
     private let root: String
     private let report: Report
@@ -23,16 +32,32 @@ final class ReplicationRun {
         self.options = options
         self.root = root
         self.report = report
-        engines = try ReplicationEngine.parse(options.engines)
+        contenders = Self.contenders(
+            try ReplicationEngine.parse(options.engines), shards: try options.shardCounts())
         levels = try options.levels()
         progress = Progress(
-            steps: options.repetitions * engines.count * levels.count
-                + options.kills * Self.killed(engines).count)
+            steps: options.repetitions * contenders.count * levels.count
+                + options.kills * Self.killed(contenders).count)
     }
 
-    /// Engines whose leader is killed: that syncs are late shows only when power fails.
-    private static func killed(_ engines: [ReplicationEngine]) -> [ReplicationEngine] {
-        engines.filter { $0 != .natsDefault }
+    /// Magpie runs once for each number of shards, and the first is compared with the peers.
+    static func contenders(_ engines: [ReplicationEngine], shards: [Int?]) -> [Contender] {
+        engines.flatMap { engine -> [Contender] in
+            guard engine == .magpie else { return [Contender(engine: engine)] }
+            return shards.map { count in
+                guard let count else { return Contender(engine: engine) }
+                let plain = count == shards[0] && engines.count > 1 ? [""] : []
+                let own = ", " + MagpieNodes.title(shards: count)
+                return Contender(engine: engine, shards: count, endings: plain + [own])
+            }
+        }
+    }
+
+    /// Whose leader is killed: that syncs are late shows only when power fails.
+    private static func killed(_ contenders: [Contender]) -> [Contender] {
+        contenders.map(\.engine).distinct.filter { $0 != .natsDefault }.compactMap { engine in
+            contenders.first { $0.engine == engine }
+        }
     }
 
     /// Measures everything.
@@ -40,14 +65,16 @@ final class ReplicationRun {
         defer { try? group.syncShutdownGracefully() }
         for repetition in 0..<options.repetitions {
             // Another engine is first in each repetition.
-            for place in engines.indices {
-                let engine = engines[(place + repetition) % engines.count]
-                try withCluster(engine, isDeduplicated: false, load)
+            for place in contenders.indices {
+                let contender = contenders[(place + repetition) % contenders.count]
+                try withCluster(contender, isDeduplicated: false) {
+                    try load($0, contender.endings)
+                }
             }
         }
         for _ in 0..<options.kills {
-            for engine in Self.killed(engines) {
-                try withCluster(engine, isDeduplicated: true, kill)
+            for contender in Self.killed(contenders) {
+                try withCluster(contender, isDeduplicated: true, kill)
             }
         }
         progress.end()
@@ -56,16 +83,18 @@ final class ReplicationRun {
     // MARK: A cluster's life
 
     private func withCluster(
-        _ engine: ReplicationEngine, isDeduplicated: Bool,
+        _ contender: Contender, isDeduplicated: Bool,
         _ body: (any ReplicaCluster) throws -> Void
     ) throws {
+        let engine = contender.engine
         starts += 1
         let directory = "\(root)/\(starts)-\(engine.rawValue)"
         let setting = ClusterSetting(
             directory: directory, program: try options.program(engine),
             // Not the ports of the last cluster: its connections may linger.
             port: options.port + starts % 100 * ClusterSetting.servers,
-            connections: options.connections ?? engine.connections, options: options,
+            connections: options.connections ?? engine.connections, shards: contender.shards,
+            options: options,
             isDeduplicated: isDeduplicated, loop: group.any())
         let cluster: any ReplicaCluster =
             switch engine {
@@ -95,13 +124,15 @@ final class ReplicationRun {
 
     // MARK: Load
 
-    private func load(_ cluster: any ReplicaCluster) throws {
+    private func load(_ cluster: any ReplicaCluster, _ endings: [String]) throws {
         var last: UInt64 = 0
+        let engine = cluster.engine.rawValue
         let meter = { ServerMeter(servers: cluster.servers, directory: self.root) }
         ServerMeter.waitUntilQuiet(meter)
         for inFlight in levels {
-            progress.step("\(cluster.engine.rawValue), \(inFlight) in flight")
+            progress.step("\(engine), \(inFlight) in flight\(endings.last ?? "")")
             var findable: Double?
+            let (first, atRest) = (last, meter())
             let (window, seconds, before, after) = try connected(to: cluster, inFlight: inFlight) {
                 try $0.ask { [last] in $0.start(inFlight: inFlight, after: last) }
                 Pause.seconds(options.warmUp)
@@ -116,20 +147,28 @@ final class ReplicationRun {
                 last = UInt64(try $0.sent())
                 return (window, seconds, before, after)
             }
-            // Indexing, merges and flushes that the window left behind count, too.
+            // The processor time runs from rest to rest, and is shared by all messages in between.
+            // So no indexing, flush or merge escapes it, or is charged to the next load.
+            try cluster.flush()
             ServerMeter.waitUntilQuiet(meter)
+            let (end, share) = (meter(), Double(window.acknowledged) / Double(last - first))
             var usage = ServerUsage(from: before, to: after, seconds: seconds)
-            usage.cpuSeconds = meter().cpuSeconds - before.cpuSeconds
-            let shards = options.shards.map { ", \($0) shard\($0 == 1 ? "" : "s")" } ?? ""
-            let (workload, engine) = ("\(inFlight) in flight\(shards)", cluster.engine.rawValue)
+            usage.cpuSeconds = (end.cpuSeconds - atRest.cpuSeconds) * share
+            let cores = Double(ProcessInfo.processInfo.activeProcessorCount)
+            let leftSeconds = (end.cpuSeconds - after.cpuSeconds) * share / cores
+            let count = Double(window.acknowledged)
             let own = [
-                Figure("rate", "messages/s", Double(window.acknowledged) / seconds),
+                Figure("rate", "messages/s", count / seconds),
+                Figure(
+                    "rate with the work left over", "messages/s", count / (seconds + leftSeconds)),
                 Figure("longest time until a search finds a message", "s", findable),
                 Figure("errors", count: window.errors),
             ]
             let costs = usage.figures(per: "message", count: window.acknowledged)
-            report.add(workload, engine, own + window.latencies.figures + costs)
-            if window.errors > 0 { report.note("\(engine), \(workload): \(window.reason)") }
+            for workload in endings.map({ "\(inFlight) in flight\($0)" }) {
+                report.add(workload, engine, own + window.latencies.figures + costs)
+                if window.errors > 0 { report.note("\(engine), \(workload): \(window.reason)") }
+            }
         }
     }
 

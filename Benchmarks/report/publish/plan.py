@@ -85,16 +85,13 @@ COMMANDS = [
         160,
         ("etcd", "nats"),
     ),
-    *(
-        Command(
-            "replication",
-            f"--shards {shards}",
-            f"replication --engines magpie --shards {shards} --in-flight 64 --seconds 5 --warm-up 1"
-            " --repetitions 1 --kills 0",
-            "--seconds 0.5 --warm-up 0.2",
-            17,
-        )
-        for shards in (1, 16)
+    Command(
+        "replication",
+        "shards",
+        "replication --engines magpie --shards 1,16 --in-flight 64 --seconds 5 --warm-up 1"
+        " --repetitions 1 --kills 0",
+        "--seconds 0.5 --warm-up 0.2",
+        34,
     ),
     Command(
         "chat",
@@ -124,7 +121,9 @@ COMMANDS = [
     Command("width", "rows", f"width {CORPUS}", "--scales 1,2 --only ^message", 240),
     Command("scale", "nodes", "scale", "--messages 5000", 100),
     # Counts do not vary as times do.
-    Command("cost", "instructions", "cost", "--only batch --encoding json", 80, rounds=1),
+    Command(
+        "cost", "counts", f"cost {CORPUS}", "--only batch --encoding json --shards 1", 240, rounds=1
+    ),
 ]
 PARTS = list(dict.fromkeys(command.part for command in COMMANDS))
 
