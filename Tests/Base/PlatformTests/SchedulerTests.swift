@@ -198,6 +198,25 @@ import Testing
         for lane in [quick, slow, loop] { lane.stop() }
     }
 
+    @Test("A monitor wakes more threads than its futex has bits")
+    func manySleepers() {
+        let scheduler = ThreadScheduler()
+        let lanes = (0..<40).map { scheduler.hotLane("hot-\($0)") }
+        for _ in 0..<20 {
+            // Each job waits for all others, so each needs a thread of its own.
+            let (begun, ended) = (Latch(lanes.count), Latch(lanes.count))
+            for lane in lanes {
+                lane.submit {
+                    begun.countDown()
+                    begun.wait()
+                    ended.countDown()
+                }
+            }
+            #expect(ended.wait(.seconds(60)))
+        }
+        for lane in lanes { lane.stop() }
+    }
+
     @Test("Guests and threads lose no job, and run a lane one at a time")
     func guests() {
         let scheduler = ThreadScheduler()
