@@ -198,6 +198,36 @@ import Testing
         for lane in [quick, slow, loop] { lane.stop() }
     }
 
+    @Test("An event loop runs offered jobs, but never what they leave to their lane")
+    func offers() {
+        let scheduler = ThreadScheduler()
+        let loop = scheduler.lane("loop")
+        let (quick, slow) = (scheduler.hotLane("quick", mayBlock: false), scheduler.hotLane("slow"))
+        let borrowed = Atomic(0)
+        loop.submit { scheduler.borrowEventLoop { loop.submit($0) } }
+        // A thread that happens to be awake may take the lane first.
+        for _ in 0..<200 {
+            let passed = Latch(2)
+            loop.submit {
+                let own = pthread_self()
+                quick.submit {
+                    slow.offer {
+                        #expect(slow.mayWait == (pthread_self() != own))
+                        if !slow.mayWait { borrowed.add(1, ordering: .relaxed) }
+                        quick.submit { passed.countDown() }
+                        slow.submit {
+                            #expect(slow.mayWait && pthread_self() != own)
+                            passed.countDown()
+                        }
+                    }
+                }
+            }
+            passed.wait()
+        }
+        for lane in [quick, slow, loop] { lane.stop() }
+        #expect(borrowed.load(ordering: .relaxed) > 0)
+    }
+
     @Test("A monitor wakes more threads than its futex has bits")
     func manySleepers() {
         let scheduler = ThreadScheduler()

@@ -54,6 +54,9 @@ package final class InputBox<Input: Sendable>: Sendable {
         mailbox.putCompletion(input, isHandedOver: isHandedOver)
     }
 
+    /// See ``Mailbox/offerCompletion(_:)``.
+    @inlinable package func offerCompletion(_ input: Input) { mailbox.offerCompletion(input) }
+
     /// Refuses further inputs.
     package func close() { mailbox.close() }
 

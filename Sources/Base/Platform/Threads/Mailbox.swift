@@ -16,6 +16,9 @@ package final class Mailbox<Item: Sendable>: Sendable {
         @usableFromInline var isClosed = false
     }
 
+    /// The verb of ``Lane`` by which an item wakes it.
+    @usableFromInline enum WakeUp: Sendable { case submit, handOver, offer }
+
     @usableFromInline let state = Mutex(State())
     @usableFromInline let limit: Int
     @usableFromInline let lane: any Lane
@@ -40,7 +43,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
     /// - Parameter canWait: the item wakes nobody while a completion is expected.
     @discardableResult
     @inlinable package func put(_ item: Item, canWait: Bool = false) -> Bool {
-        enqueue(item, isLimited: true, isHandedOver: false, canWait: canWait)
+        enqueue(item, isLimited: true, by: .submit, canWait: canWait)
     }
 
     /// As ``put(_:canWait:)``, for an item that is dealt with briefly and without the disk. If
@@ -62,7 +65,12 @@ package final class Mailbox<Item: Sendable>: Sendable {
     ///   ``Lane/handOver(_:)``.
     @discardableResult
     @inlinable package func putCompletion(_ item: Item, isHandedOver: Bool = false) -> Bool {
-        enqueue(item, isLimited: false, isHandedOver: isHandedOver, canWait: false)
+        enqueue(item, isLimited: false, by: isHandedOver ? .handOver : .submit, canWait: false)
+    }
+
+    /// The same by ``Lane/offer(_:)``. The drain may also get other items that have come meanwhile.
+    @inlinable package func offerCompletion(_ item: Item) {
+        _ = enqueue(item, isLimited: false, by: .offer, canWait: false)
     }
 
     /// Refuses further items; those that wait are still drained.
@@ -70,9 +78,8 @@ package final class Mailbox<Item: Sendable>: Sendable {
         state.withLock { $0.isClosed = true }
     }
 
-    @inlinable func enqueue(
-        _ item: Item, isLimited: Bool, isHandedOver: Bool, canWait: Bool
-    ) -> Bool {
+    @inlinable func enqueue(_ item: Item, isLimited: Bool, by wakeUp: WakeUp, canWait: Bool) -> Bool
+    {
         let (accepted, mustWake) = state.withLock { state -> (Bool, Bool) in
             if state.isClosed || (isLimited && state.items.count >= limit) { return (false, false) }
             state.items.append(item)
@@ -80,15 +87,16 @@ package final class Mailbox<Item: Sendable>: Sendable {
             defer { state.isWakeUpPending = true }
             return (true, !state.isWakeUpPending)
         }
-        if mustWake { wake(isHandedOver: isHandedOver) }
+        if mustWake { wake(by: wakeUp) }
         return accepted
     }
 
-    @inlinable func wake(isHandedOver: Bool) {
-        if isHandedOver {
-            lane.handOver { [self] in runDrain() }
-        } else {
-            lane.submit { [self] in runDrain() }
+    @inlinable func wake(by wakeUp: WakeUp) {
+        let job: @Sendable () -> Void = { [self] in runDrain() }
+        switch wakeUp {
+        case .submit: lane.submit(job)
+        case .handOver: lane.handOver(job)
+        case .offer: lane.offer(job)
         }
     }
 

@@ -16,9 +16,9 @@ package protocol Scheduler: Sendable {
     /// ``Lane/handOver(_:)``. One that never blocks may also run on event loops.
     func hotLane(_ name: String, mayBlock: Bool) -> any Lane
 
-    /// Tells hot lanes that the present thread is an event loop. One that never blocks, and that
-    /// the loop gives work, then runs in a task of the loop, which `later` queues. Pacers
-    /// give way to it.
+    /// Tells hot lanes that the present thread is an event loop. What the loop gives to a lane
+    /// that never blocks, or offers to another, then runs in a task of the loop, which `later`
+    /// queues. Pacers give way to it.
     func borrowEventLoop(later: @escaping (@escaping @Sendable () -> Void) -> Void)
 
     /// Whether event loops have lately had to wait for a processor. It may read a file to know.
@@ -60,6 +60,12 @@ package protocol Lane: Sendable {
     /// As ``submit(_:)``, called by a job that has little left to do: if it runs on a thread that
     /// this lane shares, that thread may take this lane next, so that no other is woken.
     func handOver(_ job: @escaping @Sendable () -> Void)
+    /// As ``handOver(_:)``, for a brief job that an event loop may run as well. The job must ask
+    /// ``mayWait`` before it does anything that could wait for the disk.
+    func offer(_ job: @escaping @Sendable () -> Void)
+    /// False while the calling job runs on a thread that has others to serve, such as an event
+    /// loop. What it submits to this lane then runs on a thread that may wait.
+    var mayWait: Bool { get }
     /// Runs a brief job as this lane, but on the calling thread, which saves waking another. False,
     /// and nothing has happened, unless the lane is hot and has nothing else to do.
     func runIfIdle(_ job: () -> Void) -> Bool
@@ -74,6 +80,12 @@ package protocol Lane: Sendable {
 extension Lane {
     /// As any other job.
     package func handOver(_ job: @escaping @Sendable () -> Void) { submit(job) }
+
+    /// As any other job.
+    package func offer(_ job: @escaping @Sendable () -> Void) { submit(job) }
+
+    /// The thread is the lane's own.
+    package var mayWait: Bool { true }
 
     /// Jobs stay on the lane's own thread.
     package func runIfIdle(_ job: () -> Void) -> Bool { false }

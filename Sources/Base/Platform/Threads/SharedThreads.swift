@@ -12,7 +12,8 @@ import Glibc
 /// and a lone commit stays on one thread from the first lane to the last.
 ///
 /// **Guests.** Other threads may promise to look, too. An event loop does so for a lane that never
-/// blocks, and looks once it has read its sockets. So does the thread that waits for timed jobs.
+/// blocks and for offered jobs (``Lane/offer(_:)``), and looks once it has read its sockets. So
+/// does the thread that waits for timed jobs.
 /// A thread that waits for its own commit does so for any lane. And any thread may run one brief
 /// job of its own as a lane that is idle (``Lane/runIfIdle(_:)``).
 ///
@@ -45,8 +46,6 @@ final class SharedThreads: @unchecked Sendable {
         let threads: SharedThreads
         /// Of an event loop: queues a task there.
         let later: ((@escaping Job) -> Void)?
-        /// How many times such a guest runs a lane before it leaves the rest to other threads.
-        var turns: Int = 1
         var lane: SharedLane?
         var hasPromised = false
         /// The jobs that it has taken. The lane gets this list, emptied, in exchange for its own.
@@ -60,6 +59,7 @@ final class SharedThreads: @unchecked Sendable {
         func take(from lane: SharedLane) {
             self.lane = lane
             swap(&jobs, &lane.jobs)
+            lane.needsThread = false
         }
 
         func runJobs() {
@@ -69,9 +69,13 @@ final class SharedThreads: @unchecked Sendable {
 
         /// Whether it will soon be free for a lane that it gives a job.
         func isSoonFree(for lane: SharedLane, isHandedOver: Bool) -> Bool {
-            later != nil ? !lane.mayBlock : isHandedOver || self.lane == nil
+            later != nil ? !lane.needsThread : isHandedOver || self.lane == nil
         }
     }
+
+    /// An event loop runs so many lanes in a row, and leaves the rest to other threads. It reads no
+    /// socket meanwhile. A commit ends with three: consensus, apply, and consensus again.
+    private static let guestTurnsMax: Int = 3
 
     private let monitor = ThreadMonitor(State())
 
@@ -85,12 +89,15 @@ final class SharedThreads: @unchecked Sendable {
     // MARK: Jobs
 
     /// Queues a job; `isHandedOver` says that the job that calls ends soon.
-    fileprivate func submit(_ job: @escaping Job, to lane: SharedLane, isHandedOver: Bool) {
+    fileprivate func submit(
+        _ job: @escaping Job, to lane: SharedLane, isHandedOver: Bool, isOffered: Bool = false
+    ) {
         let worker = WorkerSlot.current
         var isPromised = false
         let mustWake = monitor.change { state in
             if lane.isStopped { return false }
             lane.jobs.append(Queued(run: job))
+            if lane.mayBlock, !isOffered { lane.needsThread = true }
             if lane.isQueued { return false }
             lane.isQueued = true
             state.runnable.append(lane)
@@ -106,7 +113,8 @@ final class SharedThreads: @unchecked Sendable {
         }
         // Outside the lock, or the thread would wake up only to wait for it.
         if mustWake { monitor.notifyOne() }
-        if isPromised { worker?.later? { [self] in lookFromEventLoop() } }
+        // A guest that is running a lane queues its look at the end of that turn.
+        if isPromised, worker?.lane == nil { worker?.later? { [self] in lookFromEventLoop() } }
     }
 
     /// Takes an idle lane for one job, and leaves what has come meanwhile to another thread.
@@ -138,10 +146,7 @@ final class SharedThreads: @unchecked Sendable {
     /// the mailbox that the job has filled. So a tick of consensus wakes one thread, not three.
     private func makeTimer() -> ThreadLane {
         let timer = ThreadLane(name: "lane-timer")
-        timer.submit { [self] in
-            borrowEventLoop { timer.submit($0) }
-            WorkerSlot.current?.turns = 2
-        }
+        timer.submit { [self] in borrowEventLoop { timer.submit($0) } }
         return timer
     }
 
@@ -236,14 +241,22 @@ final class SharedThreads: @unchecked Sendable {
         WorkerSlot.set(Worker(self, later: later))
     }
 
-    /// Runs lanes only for the guest's turns, so that sockets and timers do not wait for long.
-    private func lookFromEventLoop() {
-        guard let worker = WorkerSlot.current else { return }
-        for _ in 0..<worker.turns {
-            guard takeAsGuest(worker, where: { !$0.mayBlock }) else { return }
-            worker.runJobs()
+    fileprivate static var isOnEventLoop: Bool { WorkerSlot.current?.later != nil }
+
+    /// Runs one lane. The next gets a task of its own, behind those that this turn has queued: so
+    /// other nodes hear of a commit before this one applies it.
+    private func lookFromEventLoop(turnsLeft: Int = SharedThreads.guestTurnsMax) {
+        guard let worker = WorkerSlot.current,
+            takeAsGuest(worker, where: { turnsLeft > 0 && !$0.needsThread })
+        else { return }
+        worker.runJobs()
+        let isPromised = monitor.change { state in
+            let owed = giveBack(worker, &state)
+            if owed > 1 { wakeOne(state) }
+            worker.hasPromised = owed > 0
+            return owed > 0
         }
-        _ = takeAsGuest(worker) { _ in false }
+        if isPromised { worker.later? { [self] in lookFromEventLoop(turnsLeft: turnsLeft - 1) } }
     }
 
     /// See ``Scheduler/help(_:until:)``.
@@ -311,6 +324,8 @@ private final class SharedLane: Lane, @unchecked Sendable {
     var jobs: [SharedThreads.Queued] = []
     /// It stands among the runnable lanes, or a thread runs it.
     var isQueued = false
+    /// One of its jobs may wait for the disk, so no event loop takes it.
+    var needsThread: Bool = false
     var isStopped = false
     var hasEnded = false
 
@@ -326,6 +341,12 @@ private final class SharedLane: Lane, @unchecked Sendable {
     func handOver(_ job: @escaping @Sendable () -> Void) {
         threads.submit(job, to: self, isHandedOver: true)
     }
+
+    func offer(_ job: @escaping @Sendable () -> Void) {
+        threads.submit(job, to: self, isHandedOver: true, isOffered: true)
+    }
+
+    var mayWait: Bool { !SharedThreads.isOnEventLoop }
 
     func submit(after delay: Duration, _ job: @escaping @Sendable () -> Void) {
         threads.submit(job, to: self, after: delay)
