@@ -38,7 +38,10 @@ struct World {
         let batch = CommandBatch(stampMs: nowMs, level: level, commands)
         var replica = ChatEngine(shard: engine.shard, limits: limits)
         let again = try replica.apply(batch, view: DeclaredRows(rows, of: commands))
-        let applied = try engine.apply(batch, view: rows)
+        // The budget varies, so that attempts break off at every read.
+        let applied =
+            try engine.applyBriefly(batch, view: rows, rowsMax: Int(written % 16))
+            ?? engine.apply(batch, view: rows)
         let bytes = applied.batch.withBytes { [UInt8]($0) }
         #expect(
             bytes == again.batch.withBytes { [UInt8]($0) }, "a replica wrote other bytes",

@@ -54,6 +54,52 @@ package struct ChatEngine {
     package mutating func apply(_ batch: CommandBatch, view: some RowView, isOnlyCopy: Bool = true)
         throws -> Applied
     {
+        do {
+            return try run(batch, view: view, isOnlyCopy: isOnlyCopy)
+        } catch {
+            forgetCaches()
+            throw error
+        }
+    }
+
+    /// The same for a batch that only sends messages and moves marks, with routine events.
+    /// It may read `rowsMax` rows, and each conversation may have as many members.
+    ///
+    /// Nil for any other batch, and if a read fails. Then nothing was applied, and the caches have
+    /// lost only the conversations of the batch.
+    package mutating func applyBriefly(
+        _ batch: CommandBatch, view: some RowView, isOnlyCopy: Bool = true, rowsMax: Int
+    ) -> Applied? {
+        var isBrief = true
+        batch.commands.visit { bytes in
+            guard isBrief, let conversation = CommandCodec.conversation(ofSendOrMark: bytes) else {
+                return isBrief = false
+            }
+            isBrief = (audiences.peek(conversation)?.members.count ?? 0) <= rowsMax
+        }
+        guard isBrief else { return nil }
+        let rows = BudgetedRows(view, rowsMax: rowsMax)
+        if let applied = try? run(batch, view: rows, isOnlyCopy: isOnlyCopy), !rows.hasFailed,
+            applied.events.allSatisfy(\.isRoutine)
+        {
+            return applied
+        }
+        batch.commands.visit { bytes in
+            guard let conversation = CommandCodec.conversation(ofSendOrMark: bytes) else { return }
+            _ = conversations.remove(conversation)
+            // A message changes an audience only by founding a direct conversation.
+            if (audiences.peek(conversation)?.members.count ?? 0) <= 2 {
+                _ = audiences.remove(conversation)
+            }
+        }
+        (splits, lastStamp) = (nil, nil)
+        return nil
+    }
+
+    /// If it throws, the caches still hold what its commands have written so far.
+    private mutating func run(_ batch: CommandBatch, view: some RowView, isOnlyCopy: Bool) throws
+        -> Applied
+    {
         let rows = RowTransaction(
             over: view, conversations: conversations,
             buffer: exchange(&buffer, with: WriteBuffer()),
@@ -72,8 +118,9 @@ package struct ChatEngine {
         defer { swap(&scratch, &applier.scratch) }
         applier.splits = try splits ?? SplitsRow.read(rows, of: shard)
         (applier.accountSlots, applier.isOnlyCopy) = (accountSlots, isOnlyCopy)
-        // Until the batch is through, the engine has no cache: a throw leaves nothing half told.
+        // The batch has the caches to itself, or its first change would copy them.
         forgetCaches()
+        defer { (audiences, conversations) = (applier.audiences, rows.conversations) }
         var results: [CommandResult] = []
         results.reserveCapacity(batch.commands.count)
         applier.events.reserveCapacity(batch.commands.count)
@@ -81,7 +128,7 @@ package struct ChatEngine {
         try batch.commands.visit { bytes in
             results.append(try applier.apply(try Self.decode(bytes, at: results.count)))
         }
-        (audiences, conversations, splits) = (applier.audiences, rows.conversations, applier.splits)
+        splits = applier.splits
         if applier.turn != stamp.turn {
             stamp.turn = applier.turn
             rows.put(.meta, stampKey, stamp)
@@ -107,6 +154,17 @@ package struct ChatEngine {
             return try CommandCodec.decode(bytes)
         } catch {
             throw EngineError.unknownCommand(index: index, found: "\(error)")
+        }
+    }
+}
+
+extension Event {
+    /// True for what messages and marks usually cause, which is told without reading rows.
+    fileprivate var isRoutine: Bool {
+        switch self {
+        case .entry(let entry, _): if case .message = entry.body { true } else { false }
+        case .mark, .own, .unlisted: true
+        default: false
         }
     }
 }

@@ -35,6 +35,16 @@ package enum CommandCodec {
         (try? commands.visit { _ = try decode($0) }) != nil
     }
 
+    /// The conversation of a new message or a mark, without decoding the rest. Nil for all other
+    /// commands, and for these inside an envelope.
+    static func conversation(ofSendOrMark bytes: UnsafeRawBufferPointer) -> ConversationID? {
+        var reader = ByteReader(bytes)
+        guard let kind = try? reader.readByte(), kind == 7 || kind == 12 || kind == 35,
+            (try? reader.readByte()) == CommandVisitor.version
+        else { return nil }
+        return try? reader.readID()
+    }
+
     /// The list of all kinds. Envelopes nest only in the order of their kinds, which bounds the
     /// depth.
     private static func read(_ reader: inout ByteReader, inside envelope: UInt8 = 0)
