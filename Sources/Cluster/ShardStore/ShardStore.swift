@@ -229,8 +229,8 @@ package final class ShardStore: Sendable {
     ) -> ConsensusLoop.Outlets {
         ConsensusLoop.Outlets(
             decided: { [applyBox] entries in
-                let bytes = entries.reduce(0) { $0 + $1.entry.payload.count }
-                applyBox.putCompletion(.decided(entries), isHandedOver: BriefWork.fits(bytes))
+                guard entries.areBrief else { return applyBox.putCompletion(.decided(entries)) }
+                applyBox.offerCompletion(.decided(entries))
             },
             failed: failed,
             fetch: { fetcher.want($0, from: $1, upTo: $2) },
@@ -346,7 +346,7 @@ package final class ShardStore: Sendable {
 
     /// The same for brief work that needs no disk. It may run on the calling thread, at once.
     package func runBrief(_ job: @escaping @Sendable () -> Void) -> Bool {
-        applyBox.putBrief(.job(.init(run: job)))
+        applyBox.putBrief(.job(.init(isBrief: true, run: job)))
     }
 
     /// As ``run(_:)``, for work whose amount is bounded by what was asked for.

@@ -13,11 +13,16 @@ package protocol StateMachine: AnyObject {
     /// - Throws: what makes the store stop. A refused command is an answer, no error.
     func apply(_ entry: DecidedBatch) throws
 
+    /// The same for a short entry, perhaps on an event loop. So neither this nor the ``endTurn()``
+    /// behind it may wait for the disk or take long. False if they would: then nothing has
+    /// happened, and the entry goes to ``apply(_:)``, on a thread that may wait.
+    func applyBriefly(_ entry: DecidedBatch) -> Bool
+
     /// Gets the entries that go to the log, on the consensus lane, and must return at once. They
     /// may never be decided.
     var prefetch: (@Sendable ([RaftCore.Entry]) -> Void)? { get }
 
-    /// An entry without commands went by.
+    /// An entry without commands went by. An event loop may call this.
     func skip(_ shard: ShardID, _ index: LogIndex)
 
     /// A shard's rows came from another node, and are as of `index`: what was remembered of the old
@@ -40,6 +45,8 @@ package protocol StateMachine: AnyObject {
 }
 
 extension StateMachine {
+    /// No entry is known to be brief.
+    package func applyBriefly(_ entry: DecidedBatch) -> Bool { false }
     /// Nothing is read ahead.
     package var prefetch: (@Sendable ([RaftCore.Entry]) -> Void)? { nil }
     /// Nothing to do.

@@ -24,6 +24,8 @@ package enum StoreLimits {
     package static let unappliedBytesMax = 8 << 20
     /// Inputs that wait for the apply lane, completions apart.
     static let applyInputsMax = 65_536
+    /// Inputs of the apply lane that an event loop takes in one turn.
+    static let briefInputsMax: Int = 4
     /// Bytes of frames of other nodes that wait for the consensus lane; more is dropped, as by a
     /// network that loses frames.
     static let peerBytesMax = 64 << 20

@@ -7,6 +7,7 @@ import LSMTree
 import NodeCore
 import NodeDirectory
 import NodeFeatures
+import Platform
 import RaftCore
 import Replication
 import ShardStore
@@ -31,6 +32,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     /// By the numbers of their shards.
     private var engines: [ChatEngine]
     private var level = ShardLevel.first
+    /// The prefetcher watches a turn from its first entry that may read the disk.
+    private var watch: Int?
 
     init(
         store: ShardStore, rows: Shards, switchboard: Switchboard, tails: TailCache,
@@ -64,23 +67,57 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     var prefetch: (@Sendable ([RaftCore.Entry]) -> Void)? { prefetcher.prefetch }
 
     func apply(_ entry: DecidedBatch) throws {
-        let (shard, index) = (entry.shard, entry.index)
+        if watch == nil { watch = prefetcher.beginWatch() }
         let before = store.tree.snapshot()
-        #if DEBUG || Testable
-            let view = OwnRows(before, of: shard, in: shards)
-        #else
-            let view = before
-        #endif
-        let outcome = try prefetcher.watching {
-            try engines[Int(shard)].apply(entry.batch, view: view, isOnlyCopy: soleVoter.isTrue)
+        let outcome = try engines[Int(entry.shard)].apply(
+            entry.batch, view: view(before, of: entry.shard), isOnlyCopy: soleVoter.isTrue)
+        try finish(entry, outcome) { try advanceTails(outcome.events, from: before) }
+    }
+
+    /// Takes messages and marks whose rows are in memory. Their answers and events read no rows.
+    func applyBriefly(_ entry: DecidedBatch) -> Bool {
+        // The meta shard's entries have the settings read, and a backlog may have to be waited for.
+        guard entry.shard != ShardMap.meta, !rows.live.hasBacklog else { return false }
+        let (before, place) = (store.tree.snapshot(), Int(entry.shard))
+        var outcome: Applied?
+        let attempt: Void? = MemoryOnly.attempt {
+            outcome = engines[place].applyBriefly(
+                entry.batch, view: view(before, of: entry.shard), isOnlyCopy: soleVoter.isTrue,
+                rowsMax: NodeLimits.briefRowsMax)
         }
+        guard let outcome else { return false }
+        guard attempt != nil else {
+            // The tree has gone on without a block, and the engine knows nothing of that.
+            engines[place].forgetCaches()
+            return false
+        }
+        // A tail that stays behind is never shown.
+        finish(entry, outcome) {
+            _ = MemoryOnly.attempt { try advanceTails(outcome.events, from: before) }
+        }
+        return true
+    }
+
+    #if DEBUG || Testable
+        private func view(_ rows: Snapshot, of shard: ShardID) -> OwnRows {
+            OwnRows(rows, of: shard, in: shards)
+        }
+    #else
+        private func view(_ rows: Snapshot, of shard: ShardID) -> Snapshot { rows }
+    #endif
+
+    /// Writes the rows of an entry, and has everybody told.
+    private func finish(
+        _ entry: DecidedBatch, _ outcome: Applied, advancingTails: () throws -> Void
+    ) rethrows {
+        let (shard, index) = (entry.shard, entry.index)
         let (isErasing, hasOnlyMessages) = noteErasures(outcome.events)
         rows.lists.note(outcome, of: shard)
         func write() { entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing) }
         if let splits = outcome.splits { entry.split(splits, writing: write) } else { write() }
         note(outcome.level)
         innerTimes.note(outcome.innerMs, of: shard)
-        try advanceTails(outcome.events, from: before)
+        try advancingTails()
         touches.note(shard, upTo: index, outcome.events)
         if outcome.hasOtherTimes { touches.noteOtherTimes(shard, upTo: index) }
         for event in hasOnlyMessages ? [] : outcome.events {
@@ -184,6 +221,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     func didPurge() { touches.noteErasing() }
 
     func endTurn() {
+        if let watch = watch.take() { prefetcher.endWatch(watch) }
         rows.live.handOver()
         touches.flush()
     }

@@ -26,17 +26,13 @@ final class RowPrefetcher: Sendable {
         (self.tree, self.files, self.clock, self.lanes) = (tree, files, clock, lanes)
     }
 
-    /// Runs `reads`, and becomes active if they wait for the disk.
-    @inline(__always)
-    func watching<Value>(_ reads: () throws -> Value) rethrows -> Value {
-        let before = files.deviceReadsOfThread
-        defer {
-            if files.deviceReadsOfThread != before {
-                activeUntilNs.store(
-                    clock.monotonicNanoseconds() + Self.activeNs, ordering: .relaxed)
-            }
-        }
-        return try reads()
+    /// Begins to watch the reads of the calling thread. Beginning and end cost a system call each.
+    func beginWatch() -> Int { files.deviceReadsOfThread }
+
+    /// Becomes active if the same thread has waited for the disk since then.
+    func endWatch(_ watch: Int) {
+        guard files.deviceReadsOfThread != watch else { return }
+        activeUntilNs.store(clock.monotonicNanoseconds() + Self.activeNs, ordering: .relaxed)
     }
 
     /// Begins to read for some entries. What finds the lanes full is left to apply.
@@ -58,12 +54,12 @@ final class RowPrefetcher: Sendable {
     private func read(_ commands: CommandList, every step: Int, from first: Int) {
         let queries = ChatQueries(tree.snapshot())
         var place = 0
-        watching {
-            commands.visit { bytes in
-                // Apply meets the same errors, and reports them.
-                if place % step == first { try? queries.touchRows(of: CommandCodec.decode(bytes)) }
-                place += 1
-            }
+        let watch = beginWatch()
+        commands.visit { bytes in
+            // Apply meets the same errors, and reports them.
+            if place % step == first { try? queries.touchRows(of: CommandCodec.decode(bytes)) }
+            place += 1
         }
+        endWatch(watch)
     }
 }

@@ -52,9 +52,12 @@ package final class LiveLane: @unchecked Sendable {
     /// thread runs it at once, so the caller must hold no lock that the job takes.
     package func runBrief(_ job: @escaping @Sendable () -> Void) -> Bool {
         // The caller must not be the one who has to work off a backlog.
-        if waiting.withLock({ $0.weight > 0 }) { return run(job) }
+        if hasBacklog { return run(job) }
         return store.runBrief { [self] in add(job) }
     }
+
+    /// True while jobs wait for the lane's own thread.
+    package var hasBacklog: Bool { waiting.withLock { $0.weight > 0 } }
 
     /// As ``run(_:)``, for work whose amount is bounded by what was asked for.
     package func runCompletion(_ job: @escaping @Sendable () -> Void) {

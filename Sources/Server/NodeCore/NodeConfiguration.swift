@@ -135,8 +135,8 @@ package enum NodeLimits {
     package static let dayMs: Milliseconds = 24 * 3_600_000
     /// Questions that wait for a read lane, and changes that wait behind another of their user.
     package static let questionsMax = 16_384
-    /// Rows that a query may read on an event loop: about a fifth of a millisecond.
-    static let briefRowsMax: Int = 320
+    /// Rows that a query or a log entry may read on an event loop: about a fifth of a millisecond.
+    package static let briefRowsMax: Int = 320
     /// Sign-ins and registrations that wait for a hash lane.
     static let hashesMax = 4_096
     /// Pieces of blobs that wait to be written.

@@ -55,7 +55,7 @@ import Testing
                 }
             }
         }
-        store.cutIfNeeded(nowMs: 1000)
+        if store.isCutDue(nowMs: 1000) { store.cut() }
         store.cut()
         scheduler.runUntilIdle()
         store.tree.requestCompaction(Commands.first)
@@ -63,11 +63,11 @@ import Testing
         let before = store.tree.statistics
         #expect(before.keyspaces[0].levels[6].tables > 20)
         Self.apply(store, 101) { $0.deleteRange(Commands.first, from: [0], to: [90]) }
-        store.cutIfNeeded(nowMs: 2000)
-        store.cutIfNeeded(nowMs: 11_999)
+        if store.isCutDue(nowMs: 2000) { store.cut() }
+        if store.isCutDue(nowMs: 11_999) { store.cut() }
         #expect(store.tree.memtableBytes > 0, "ten seconds, so that many share a cut")
         let merges = store.tree.statistics.counters.merges
-        store.cutIfNeeded(nowMs: 12_000)
+        if store.isCutDue(nowMs: 12_000) { store.cut() }
         #expect(store.tree.memtableBytes == 0)
         scheduler.runUntilIdle()
         let after = store.tree.statistics

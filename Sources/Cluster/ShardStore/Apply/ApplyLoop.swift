@@ -6,69 +6,15 @@ import RaftCore
 import Replication
 import Synchronization
 
-/// A decided entry on its way to the apply lane, with the answers of those who gave its commands
-/// in here.
-struct DecidedEntry: Sendable {
-    /// Those who wait for consecutive commands of the entry.
-    struct Waiters: Sendable {
-        /// The number of their first command in the entry.
-        let offset: Int
-        /// Whole, because a list of their answers costs an allocation for each. They wait for at
-        /// most ``StoreLimits/commandTicks`` until they are decided.
-        let proposals: [Proposal]
-
-        func fail(_ error: ServiceError) {
-            for proposal in proposals { proposal.waiter.fail(error) }
-        }
-    }
-
-    let shard: ShardID
-    let entry: RaftCore.Entry
-    let waiters: [Waiters]
-
-    /// The entry comes to nothing here.
-    func fail(_ error: ServiceError) {
-        for waiters in waiters { waiters.fail(error) }
-    }
-}
-
 /// The apply lane: decided entries go through the state machine, whose rows make the tables; cuts,
 /// and the rows of whole shards that come from other nodes. What else the service does in the same
 /// order, it does here, too.
+///
+/// An event loop that has learnt of a short commit runs this lane itself, which saves two changes
+/// of threads. It stops at the first input that could wait for the disk, and leaves that and all
+/// behind it to the lane's thread.
 // Confined to its lane; others come in through the store's box of inputs.
 final class ApplyLoop: @unchecked Sendable {
-    /// A job of the service. A closure in a struct: see ``InputBox``.
-    struct Job: Sendable {
-        let run: @Sendable () -> Void
-    }
-
-    enum Input: Sendable {
-        case decided([DecidedEntry])
-        /// The service's own work, between two entries.
-        case job(Job)
-        /// Pins the rows of a shard together with how far they go.
-        case pin(ShardID, answer: @Sendable (PinnedShard?) -> Void)
-        /// Takes a shard's state that came as a snapshot.
-        indirect case install(
-            ShardPosition, TreeIngest, Offspring = Offspring(), answer: @Sendable (Bool) -> Void)
-        /// That state is what readers see.
-        case resume(ShardID)
-        /// The node is to be without a shard, which has finished these splits. Under epoch 0 it
-        /// only notes the splits, if the shard is vacant.
-        case vacate(ShardID, [Split], epoch: UInt64)
-        /// What another node's replicas are.
-        case compare(NodeNumber, [StateMarks.Mark])
-        /// A cut with these positions is durable.
-        case installed([ShardPosition])
-        /// What was erased is to leave the tables now.
-        case purge
-        /// What is applied is to be in tables now.
-        case flush(Answer<Void>)
-        /// Scans have made a cut due.
-        case look
-        case tick
-    }
-
     /// Who gets what the lane makes; all of it is called on the lane and returns at once.
     struct Outlets: Sendable {
         let applied: @Sendable ([(shard: ShardID, index: LogIndex)], _ isLast: Bool) -> Void
@@ -103,6 +49,8 @@ final class ApplyLoop: @unchecked Sendable {
     /// still count in their shard, and that this tree drops as expired.
     private var timeFloors: [ShardID: LogIndex] = [:]
     private var isFailed = false
+    /// What an event loop has left to the lane's thread. It comes before any new input.
+    private var leftOver: [Input] = []
     /// A look at the tables is under way.
     private var isLooking = false
     private var awaitsLull: Bool = false
@@ -145,9 +93,15 @@ final class ApplyLoop: @unchecked Sendable {
     /// Takes a batch of inputs, in order.
     func take(_ inputs: [Input]) {
         countedNs = clock.monotonicNanoseconds()
+        let inputs = leftOver.isEmpty ? inputs : exchange(&leftOver, with: []) + inputs
+        let mayWait = lane.mayWait
         for (place, input) in inputs.enumerated() {
             // What comes behind an entry that could not be applied can't be either.
             if isFailed { break }
+            guard mayWait || leftOver.isEmpty && Self.isBrief(inputs, at: place) else {
+                leftOver += inputs[place...]
+                break
+            }
             switch input {
             case .decided(let entries): apply(entries, isLast: place == inputs.count - 1)
             case .job(let job): job.run()
@@ -164,6 +118,7 @@ final class ApplyLoop: @unchecked Sendable {
             case .tick: tick()
             }
         }
+        if !leftOver.isEmpty { lane.submit { [self] in take([]) } }
         machine.endTurn()
         if isPurgeWanted || isCutWanted || !flushes.isEmpty || files.isCutNear {
             outlets.needsTick()
@@ -187,7 +142,8 @@ final class ApplyLoop: @unchecked Sendable {
         // The jobs before these entries belong to no shard.
         countWork()
         var applied: [(shard: ShardID, index: LogIndex)] = []
-        for decided in entries {
+        let areBrief = entries.areBrief
+        for (place, decided) in entries.enumerated() {
             if files.position(of: decided.shard)?.isVacant == true {
                 decided.fail(.unknownOutcome)
                 continue
@@ -197,7 +153,10 @@ final class ApplyLoop: @unchecked Sendable {
                 continue
             }
             do {
-                try apply(decided)
+                guard try apply(decided, isBrief: areBrief) else {
+                    leftOver = [.decided(Array(entries[place...]))]
+                    break
+                }
             } catch {
                 isFailed = true
                 decided.fail(ServiceError(.noQuorum, "the node stops; send again"))
@@ -215,22 +174,25 @@ final class ApplyLoop: @unchecked Sendable {
         }
         // After a hand-over the consensus lane waits for this thread, so fan-out comes first.
         if isLast { machine.endTurn() }
-        outlets.applied(applied, isLast)
+        if !applied.isEmpty { outlets.applied(applied, isLast) }
         lookAtTables()
     }
 
-    private func apply(_ decided: DecidedEntry) throws {
+    /// Returns false, and has done nothing, if the entry needs a thread that may wait.
+    private func apply(_ decided: DecidedEntry, isBrief: Bool) throws -> Bool {
         let (shard, entry) = (decided.shard, decided.entry)
         guard let position = files.position(of: shard), entry.index > position.index else {
             // A snapshot that was installed meanwhile holds it; its results nobody knows any more.
-            return decided.fail(.unknownOutcome)
+            decided.fail(.unknownOutcome)
+            return true
         }
         guard entry.kind == .command else {
             files.apply(
                 shard: shard, index: entry.index, term: entry.term, payloadBytes: 0, .init(),
                 configuration: entry.kind == .configuration
                     ? Configuration.decode(entry.payload) : nil)
-            return machine.skip(shard, entry.index)
+            machine.skip(shard, entry.index)
+            return true
         }
         #if PlantedBugs
             var batch = try CommandBatch(decoding: entry.payload)
@@ -238,15 +200,19 @@ final class ApplyLoop: @unchecked Sendable {
         #else
             let batch = try CommandBatch(decoding: entry.payload)
         #endif
-        try machine.apply(
-            DecidedBatch(
-                shard: shard, index: entry.index, batch: batch, term: entry.term,
-                payloadBytes: entry.payload.count, waiters: decided.waiters, loop: self))
+        let whole = DecidedBatch(
+            shard: shard, index: entry.index, batch: batch, term: entry.term,
+            payloadBytes: entry.payload.count, waiters: decided.waiters, loop: self)
+        if !isBrief || !machine.applyBriefly(whole) {
+            guard lane.mayWait else { return false }
+            try machine.apply(whole)
+        }
         precondition(
             files.position(of: shard)?.index == entry.index, "a state machine writes every entry")
         meters.applied(
             commands: batch.commands.count, bytes: entry.payload.count, nanoseconds: countWork(),
             to: shard)
+        return true
     }
 
     /// See ``DecidedBatch/write(_:timeMs:isErasing:)``.
@@ -278,7 +244,14 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// Makes a cut when it is time, and takes fewer commands while the tables can't keep up.
     private func lookAtTables() {
-        if isCutWanted ? files.cut() : files.cutIfNeeded(nowMs: nowMs) { didCut() }
+        if isCutWanted || files.isCutDue(nowMs: nowMs) {
+            // A cut lets go of old views, which may close files.
+            guard lane.mayWait else {
+                isCutWanted = true
+                return lane.submit { [self] in if !isFailed { lookAtTables() } }
+            }
+            _ = cut()
+        }
         watchForLull()
         let (pressure, isBehind) = files.load
         meters.note(pressure: pressure, areTablesBehind: isBehind)
@@ -316,6 +289,7 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// Answers those who still wait. Called once the lane has stopped.
     func abandon() {
+        if !leftOver.isEmpty { take([]) }
         flushes.fail(.stopping)
         deadline.close()
     }

@@ -18,7 +18,7 @@ struct InstalledCut: Sendable {
 /// Where log and tree meet: it knows how far each shard is applied, makes the cuts that tie the two
 /// together, and lets the log go behind them.
 ///
-///     apply lane:      apply(…batch) ──▶ tree,  cutIfNeeded ──▶ tree.cut(positions)
+///     apply lane:      apply(…batch) ──▶ tree,  cut ──▶ tree.cut(positions)
 ///     tree's lane:     cut installed ──▶ consensus lane: release(positions)
 ///
 /// **Invariant.** The tables named by the manifest hold exactly the batches up to the positions in
@@ -256,10 +256,9 @@ final class StoreFiles: @unchecked Sendable {
         places[shard].map { positions[$0] }
     }
 
-    /// Makes a cut when the memtable is full, the log long or old, or a burst over, and the tree
-    /// can take one. Call it after each drain and on a timer. True when it made one.
-    @discardableResult
-    func cutIfNeeded(nowMs: UInt64) -> Bool {
+    /// True when the memtable is full, the log long or old, or a burst over. Ask after each drain
+    /// and on a timer.
+    func isCutDue(nowMs: UInt64) -> Bool {
         if tree.memtableBytes > 0 || appliedBytes > 0 {
             if dirtySinceMs == nil { dirtySinceMs = nowMs }
         }
@@ -270,10 +269,7 @@ final class StoreFiles: @unchecked Sendable {
         let isLull = lull.isLull(
             bytes: max(tree.memtableBytes, appliedBytes), nowMs: nowMs, ageMsMax: options.dirtyMsMax
         )
-        guard tree.shouldCut || isOld || isLull || appliedBytes >= options.logBytesMax else {
-            return false
-        }
-        return cut()
+        return tree.shouldCut || isOld || isLull || appliedBytes >= options.logBytesMax
     }
 
     /// True while a cut is only seconds away, since the memtable hides much of the tables.

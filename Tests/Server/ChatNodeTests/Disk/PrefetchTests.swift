@@ -56,7 +56,9 @@ struct PrefetchTests {
         let batch = CommandBatch(stampMs: 2_000, level: .newest, [send(1), send(3, replyTo: 3)])
         let entry = RaftCore.Entry(index: 1, term: 1, kind: .command, payload: batch.encoded())
         #expect(reads { prefetcher.prefetch([entry]) } == 0)
-        _ = try prefetcher.watching { try ChatQueries(tree.snapshot()).stampMs(of: 1) }
+        let watch = prefetcher.beginWatch()
+        _ = try ChatQueries(tree.snapshot()).stampMs(of: 1)
+        prefetcher.endWatch(watch)
         #expect(reads { prefetcher.prefetch([entry]) } > 0)
         #expect(try reads { _ = try engine.apply(batch, view: tree.snapshot()) } == 0)
     }
