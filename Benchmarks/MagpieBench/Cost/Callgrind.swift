@@ -5,7 +5,7 @@ final class Callgrind: CostCounter {
     static let advice = "apt-get install valgrind"
 
     let clock: HeldClock?
-    /// The nodes, and `magpie cluster` above them, run uncounted until ``begin(in:)``.
+    /// The nodes run uncounted until ``begin(in:)``.
     let wrapper: [String]
     private let directory: String
     private let keptPrefix: String?
@@ -19,7 +19,7 @@ final class Callgrind: CostCounter {
         let clock = try HeldClock(in: directory)
         self.clock = clock
         let valgrind = [
-            "valgrind", "--quiet", "--tool=callgrind", "--instr-atstart=no", "--trace-children=yes",
+            "valgrind", "--quiet", "--tool=callgrind", "--instr-atstart=no",
             "--compress-strings=no", "--compress-pos=no", "--vgdb-prefix=\(directory)/vgdb",
             "--callgrind-out-file=\(directory)/profile.%p",
         ]

@@ -28,10 +28,8 @@ final class CostRun {
         self.port = port
         self.text = text
         // Strong hashes would take minutes under valgrind, and the scrub is no message's work.
-        // `magpie cluster` has an option for neither, and hands only this variable on.
         let launch = MagpieNodes.Launch(
-            wrapper: ["/usr/bin/env", "MAGPIE_PASSWORD_HASHING=weak"] + counter.wrapper,
-            options: setup == .single ? ["--scrub", "0"] : [],
+            wrapper: counter.wrapper, options: ["--password-hashing", "weak", "--scrub", "0"],
             patienceSeconds: 2 * Self.patienceSeconds)
         nodes = try MagpieNodes(
             program, count: setup.nodes, shards: setup.shards, directory: directory, port: port,
@@ -42,11 +40,14 @@ final class CostRun {
     func perform(_ loads: [CostLoad], _ encodings: [CostEncoding], note: (String) -> Void) throws
         -> [String: [Figure]]
     {
-        // A graceful stop waits for timers, and the clock may be held.
-        defer { nodes.kill() }
+        defer {
+            // A graceful stop waits for timers, and the clock may be held.
+            for process in nodes.processes { process.kill() }
+            nodes.stop()
+        }
         do { return try countAll(loads, encodings, note) } catch {
-            let ending =
-                nodes.process.isRunning ? "" : "; it ended with: \(nodes.process.lastWords)"
+            let ended = nodes.processes.first { !$0.isRunning }
+            let ending = ended.map { "; it ended with: \($0.lastWords)" } ?? ""
             throw EngineError("\(program), \(setup.title): \(error)\(ending)")
         }
     }

@@ -146,12 +146,6 @@ struct ServerMeter {
 
     static func isSuspended(_ process: Int32) -> Bool { status(of: process).first == "T" }
 
-    /// A zombie has ended if it is the last of its threads, whose number is field 20.
-    static func hasEnded(_ process: Int32) -> Bool {
-        let fields = status(of: process)
-        return fields.isEmpty || fields.first == "Z" && fields.dropFirst(17).first == "1"
-    }
-
     static func cpuSeconds(of process: Int32) -> Double {
         // utime, stime, cutime and cstime are fields 14 to 17.
         let fields = status(of: process).dropFirst(11).prefix(4)

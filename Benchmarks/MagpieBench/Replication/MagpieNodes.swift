@@ -8,8 +8,8 @@ import WireProtocol
 
 /// Running nodes of Magpie without rate limits: `magpie serve` for one, else `magpie cluster`.
 final class MagpieNodes {
-    /// The process that was started.
-    let process: ChildProcess
+    /// The processes that were started: one, unless the nodes of a cluster have a special launch.
+    let processes: [ChildProcess]
     /// The nodes' processes, in order.
     let servers: [Int32]
     /// A connection pool to each node.
@@ -19,7 +19,7 @@ final class MagpieNodes {
     private let directory: String
     private let port: Int
 
-    /// What is special about a start.
+    /// What is special about the start of each node.
     struct Launch {
         /// A program with its arguments, which runs `magpie` in its own process.
         var wrapper: [String] = []
@@ -46,11 +46,11 @@ final class MagpieNodes {
         loop: any EventLoop, launch: Launch = Launch()
     ) throws {
         let data = try Files.makeDirectory(directory) + "/data"
-        let command =
+        let serve = launch.wrapper + [program, "serve"] + launch.options
+        var words =
             count == 1
-            ? ["serve", "--listen", "127.0.0.1:\(port)"]
-            : ["cluster", "--nodes", "\(count)", "--port", "\(port)"]
-        var words = launch.wrapper + [program] + command + launch.options
+            ? serve + ["--listen", "127.0.0.1:\(port)"]
+            : [program, "cluster", "--nodes", "\(count)", "--port", "\(port)"]
         words += ["--data", data, "--rate-limits", "off"]
         if let shards { words += ["--shards", "\(shards)"] }
         var (scheme, trust) = ("http", ServerTrust.system)
@@ -58,30 +58,47 @@ final class MagpieNodes {
             words += ["--tls-certificate", certificate.path, "--tls-key", certificate.keyPath]
             (scheme, trust) = ("https", try ServerTrust(authorityFile: certificate.path))
         }
-        let process = try ChildProcess.server(
-            words[0], Array(words.dropFirst()), log: "\(directory)/magpie.log")
-        let isReady = Pause.until(launch.patienceSeconds) {
-            process.hasSaid("ready") || !process.isRunning
+        var processes = try Self.start([words], in: directory, launch)
+        if count > 1, launch.wrapper.isEmpty, launch.options.isEmpty {
+            let index = try Files.read(data + "/cluster.json")
+            servers = try JSONDecoder().decode(Index.self, from: index).nodes.map(\.pid)
+        } else {
+            if count > 1 {
+                // `magpie cluster` takes no options for its nodes, and cannot start them under
+                // valgrind. So it only forms the cluster.
+                processes[0].stop()
+                let each = (1...count).map { serve + ["--config", "\(data)/node-\($0).json"] }
+                processes = try Self.start(each, in: directory, launch)
+            }
+            servers = processes.map(\.identifier)
         }
-        guard isReady, process.isRunning else {
-            let words = process.lastWords
-            process.stop()
-            throw EngineError("magpie \(command[0]) is not ready: \(words)")
-        }
-        self.process = process
+        self.processes = processes
         self.loop = loop
         self.program = program
         self.directory = directory
         self.port = port
-        if count == 1 {
-            servers = [process.identifier]
-        } else {
-            let index = try Files.read(data + "/cluster.json")
-            servers = try JSONDecoder().decode(Index.self, from: index).nodes.map(\.pid)
-        }
         pools = (port..<port + count).compactMap { ServerAddress("\(scheme)://127.0.0.1:\($0)") }
             .map { HTTPClient($0, trust: trust, on: loop, connectionsMax: 32) }
     }
+
+    /// Runs the commands at once, and returns when each has said that it is ready.
+    private static func start(_ commands: [[String]], in directory: String, _ launch: Launch) throws
+        -> [ChildProcess]
+    {
+        let processes = try zip(1..., commands).map { number, words in
+            try ChildProcess.server(
+                words[0], Array(words.dropFirst()), log: "\(directory)/magpie-\(number).log")
+        }
+        func ended() -> ChildProcess? { processes.first { !$0.isRunning } }
+        func late() -> ChildProcess? { processes.first { !$0.hasSaid("ready") } }
+        _ = Pause.until(launch.patienceSeconds) { ended() != nil || late() == nil }
+        guard let words = (ended() ?? late())?.lastWords else { return processes }
+        for process in processes { process.stop() }
+        throw EngineError("magpie is not ready: \(words)")
+    }
+
+    /// The first process that was started.
+    var process: ChildProcess { processes[0] }
 
     /// A number of data shards as results name it.
     static func title(shards: Int) -> String { "\(shards) shard\(shards == 1 ? "" : "s")" }
@@ -117,8 +134,8 @@ final class MagpieNodes {
     }
 
     private func signalServers(_ signal: Int32) {
-        // Once the process has ended, its numbers may be those of others.
-        guard process.isRunning else { return }
+        // Once a process has ended, its number may be that of another.
+        guard processes.allSatisfy(\.isRunning) else { return }
         for server in servers { Glibc.kill(server, signal) }
     }
 
@@ -166,15 +183,7 @@ final class MagpieNodes {
 
     func stop() {
         for pool in pools { try? pool.close().wait() }
-        process.stop()
-    }
-
-    /// Ends the nodes without a graceful stop. Returns when their ports are free.
-    func kill() {
-        signalServers(SIGKILL)
-        process.kill()
-        _ = Pause.until(20) { servers.allSatisfy(ServerMeter.hasEnded) }
-        stop()
+        for process in processes { process.stop() }
     }
 }
 

@@ -17,10 +17,10 @@ final class MagpieChatServer: ChatServer {
 
     init(_ program: String, nodes count: Int, _ setting: ChatSetting) throws {
         self.setting = setting
-        let weak = ["/usr/bin/env", "MAGPIE_PASSWORD_HASHING=weak"]
+        let weak = ["--password-hashing", "weak"]
         let nodes = try MagpieNodes(
             program, count: count, directory: setting.directory, port: setting.port,
-            loop: setting.loop, launch: .init(wrapper: setting.scene.kind == .day ? weak : []))
+            loop: setting.loop, launch: .init(options: setting.scene.kind == .day ? weak : []))
         self.nodes = nodes
         let (scene, clients, pools) = (setting.scene, nodes.clients, nodes.pools)
         do {
@@ -44,7 +44,7 @@ final class MagpieChatServer: ChatServer {
         }
     }
 
-    var processes: [ChildProcess] { [nodes.process] }
+    var processes: [ChildProcess] { nodes.processes }
 
     /// Registers people, and creates a conversation for each list of members.
     private static func acquaint(
