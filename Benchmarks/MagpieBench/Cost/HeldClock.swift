@@ -46,10 +46,12 @@ final class HeldClock {
         #include <dlfcn.h>
         #include <errno.h>
         #include <fcntl.h>
+        #include <linux/futex.h>
         #include <poll.h>
         #include <pthread.h>
         #include <semaphore.h>
         #include <signal.h>
+        #include <stdarg.h>
         #include <stdint.h>
         #include <stdlib.h>
         #include <sys/mman.h>
@@ -105,6 +107,24 @@ final class HeldClock {
             Time look = nextLook(count(*end));
             int code = wait(cond, lock, &look);
             return code == ETIMEDOUT && count(*end) > held() ? 0 : code;
+        }
+
+        // Magpie's threads sleep at futexes, and look at the clock whenever they wake.
+        long syscall(long number, ...) {
+            static long (*call)(long, ...);
+            if (!call) call = dlsym(RTLD_NEXT, "syscall");
+            long word[6];
+            va_list words;
+            va_start(words, number);
+            for (int place = 0; place < 6; place++) word[place] = va_arg(words, long);
+            va_end(words);
+            Time look;
+            if (number == SYS_futex && (word[1] & FUTEX_CMD_MASK) == FUTEX_WAIT_BITSET && word[3]
+                && isHeld(*(Time *)word[3])) {
+                look = nextLook(count(*(Time *)word[3]));
+                word[3] = (long)&look;
+            }
+            return call(number, word[0], word[1], word[2], word[3], word[4], word[5]);
         }
 
         int timerfd_settime(int timer, int flags, const Setting *new, Setting *old) {
