@@ -112,6 +112,11 @@ struct OutgoingFrames {
             for item in queues[at: place].requests where item.place >= taken {
                 lost.append(item.request)
             }
+            // Answers and heartbeats may still fit. Requests must not overtake one that is lost.
+            for next in queues[at: place].frames.indices.dropFirst(taken + 1)
+            where !queues[at: place].requests.contains(where: { $0.place == next }) {
+                _ = write([queues[at: place].frames[next]], queues.keys[place])
+            }
             queues[at: place].frames.removeAll(keepingCapacity: true)
             queues[at: place].requests.removeAll(keepingCapacity: true)
             queues[at: place].isDue = false
