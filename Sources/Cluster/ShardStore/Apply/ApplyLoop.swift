@@ -51,6 +51,8 @@ final class ApplyLoop: @unchecked Sendable {
     private var isFailed = false
     /// What an event loop has left to the lane's thread. It comes before any new input.
     private var leftOver: [Input] = []
+    /// An event loop has given the next entry up, so another brief attempt would be in vain.
+    private var wasDeclined: Bool = false
     /// A look at the tables is under way.
     private var isLooking = false
     private var awaitsLull: Bool = false
@@ -203,8 +205,9 @@ final class ApplyLoop: @unchecked Sendable {
         let whole = DecidedBatch(
             shard: shard, index: entry.index, batch: batch, term: entry.term,
             payloadBytes: entry.payload.count, waiters: decided.waiters, loop: self)
-        if !isBrief || !machine.applyBriefly(whole) {
-            guard lane.mayWait else { return false }
+        if exchange(&wasDeclined, with: false) || !isBrief || !machine.applyBriefly(whole) {
+            wasDeclined = !lane.mayWait
+            if wasDeclined { return false }
             try machine.apply(whole)
         }
         precondition(
