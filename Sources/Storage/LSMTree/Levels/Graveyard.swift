@@ -41,9 +41,12 @@ final class Graveyard: Sendable {
     func expect(fileID: UInt64, bytes: UInt64) { obsolete.withLock { $0[fileID] = bytes } }
 
     func bury(fileID: UInt64, cache: BlockCache) {
-        cache.removeAll(fileID: fileID)
-        if isClosed.load(ordering: .acquiring) { return }
-        lane.submit { [self] in remove(fileID) }
+        if isClosed.load(ordering: .acquiring) { return cache.removeAll(fileID: fileID) }
+        // A table's last reader may be an event loop, which must not walk the whole cache.
+        lane.submit { [self] in
+            cache.removeAll(fileID: fileID)
+            remove(fileID)
+        }
     }
 
     /// Removes all files now, once the lane has stopped. Their readers have them open.
