@@ -272,7 +272,9 @@ package final class SearchIndexer: @unchecked Sendable {
         var budget = SearchLimits.turnRows
         let isDone = workOff(&budget)
         if isDone, now >= quietDueNs { planCommits(where: \.isTailGrown) }
-        if !dueCommits.isEmpty, let shard = shard(dueCommits.removeFirst()), shard.isBehind {
+        if !dueCommits.isEmpty, let shard = shard(dueCommits.removeFirst()),
+            shard.isBehind || shard.isTailGrown
+        {
             commit(shard)
         }
         beginMerge()

@@ -60,6 +60,8 @@ final class SearchShard {
     private var stagedEvents = 0
     /// Somebody has looked at this tail.
     private var isSearched: Bool = false
+    /// The tail has the memory of a large one before it.
+    private var hasKeptMemory: Bool = false
     private let tailEventsMax: Int
     private let tailBytesMax: Int
     /// Dead documents are to leave the disk: those of the tail too, or those that died up to a
@@ -113,7 +115,7 @@ final class SearchShard {
     /// True when the tail must be committed before more is added.
     var isTailFull: Bool { tailRoom <= 0 || tail.isFull }
     /// True when the tail is to be committed as soon as the node is quiet.
-    var isTailGrown: Bool { isWhole && tail.eventCount >= tailEventsMax }
+    var isTailGrown: Bool { isWhole && (hasKeptMemory || tail.eventCount >= tailEventsMax) }
 
     /// True when a cut of the tree now would leave the store behind.
     var isBehind: Bool {
@@ -155,7 +157,7 @@ final class SearchShard {
         } else {
             tail = SegmentBuilder(memoryMax: tailBytesMax)
         }
-        isSearched = false
+        (isSearched, hasKeptMemory) = (false, keepingMemory)
     }
 
     // MARK: Opening
