@@ -100,7 +100,9 @@ extension SearchIndexer {
             for shard in shards { shard.wantPurge() }
         }
         if batch.isCut || batch.isErasing { planCommits(where: \.isBehind) }
-        if !batch.touches.isEmpty { quietDueNs = nowNs &+ SearchLimits.quietNs }
+        if batch.touches.reduce(0, { $0 + $1.seqs.count }) >= burstEventsMin {
+            quietDueNs = nowNs &+ SearchLimits.quietNs
+        }
         batch = .init(applied: [LogIndex](repeating: 0, count: batch.applied.count))
         (batchOrder, batchPlace) = ([], 0)
     }

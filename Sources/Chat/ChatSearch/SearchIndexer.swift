@@ -58,8 +58,9 @@ package final class SearchIndexer: @unchecked Sendable {
     /// When the scan goes on, and when merges do after one that failed.
     var scanDueNs: UInt64 = 0
     var mergeDueNs: UInt64 = 0
-    /// When the node counts as quiet, unless more is touched.
+    /// When the node counts as quiet, unless a batch has so many changes that it is a burst.
     var quietDueNs: UInt64 = 0
+    let burstEventsMin: Int
     private var isTurnPlanned = false
     /// When the lane comes back by itself.
     private var timerNs: UInt64?
@@ -98,6 +99,7 @@ package final class SearchIndexer: @unchecked Sendable {
         mergeLane = scheduler.backgroundLane("search-merge")
         pace = SearchPace(scheduler: scheduler, touches: touches)
         batch = .init(applied: [LogIndex](repeating: 0, count: shards.all.count))
+        burstEventsMin = max(1, tailEventsMax / 64)
         let share = max(SearchLimits.tailShareMin, tailEventsMax / shards.dataShards.count)
         // Half of a tail's bytes are for writing it, and only one is written at a time.
         let shareBytes = 2 * tailBytesMax / (shards.dataShards.count + 1)

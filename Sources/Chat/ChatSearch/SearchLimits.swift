@@ -11,7 +11,7 @@ package enum SearchLimits {
     /// A tail that nobody searches takes this many times its usual changes, which saves its
     /// documents one tier of merges.
     static let tailGrowth: Int = 8
-    /// Such a tail is committed when nothing was touched for so long: 250 ms.
+    /// Such a tail is committed when a burst has been over for so long: 250 ms.
     static let quietNs: UInt64 = 250_000_000
     /// The shards divide the changes that may wait in memory, but each may hold this many.
     static let tailShareMin = 2_048
