@@ -216,7 +216,9 @@ struct MagpieSearchDriver {
             let document = SearchDocument(
                 key: key, time: 2_000_000_000_000 + UInt64(round), sender: SearchNames.sender(0),
                 flags: [])
-            builder.put(document) { give in word.withUnsafeBytes { give($0, 0) } }
+            builder.putWords(of: document) { words in
+                word.withUnsafeBytes { words.add(word: $0, at: 0) }
+            }
             try commit(builder, to: &store)
             let answer = try store.snapshot.search(SearchRequest(.word(word), limit: 1))
             guard answer.hits.count == 1 else {

@@ -131,13 +131,13 @@ extension SegmentBuilder {
 
     /// Adds a document with the tokens of a text, which are parted by blanks.
     mutating func put(_ line: TokenLine, _ text: UnsafeRawBufferPointer) {
-        put(line.document) { give in
+        putWords(of: line.document) { words in
             var position: UInt32 = 0
             var start = line.text.lowerBound
             while start < line.text.upperBound {
                 var end = start
                 while end < line.text.upperBound, text[end] != 0x20 { end &+= 1 }
-                give(UnsafeRawBufferPointer(rebasing: text[start..<end]), position)
+                words.add(word: UnsafeRawBufferPointer(rebasing: text[start..<end]), at: position)
                 position &+= 1
                 start = end &+ 1
             }

@@ -18,11 +18,11 @@ struct IndexCommandTests {
                 tokens: TokenVersion(tokenizer: 1, unicode: 0x0F_0000))
             var builder = SegmentBuilder(memoryMax: 1 << 20)
             for (seq, text) in ["tea or tea", "東京 tea", "coffee"].enumerated() {
-                builder.put(Self.document(seq + 1)) { Self.feed(text, $0) }
+                builder.putWords(of: Self.document(seq + 1)) { Self.feed(text, &$0) }
             }
             try store.commit(builder, cursor: [0, 0, 0, 3])
             builder = SegmentBuilder(memoryMax: 1 << 20)
-            builder.put(Self.document(1)) { Self.feed("cocoa", $0) }
+            builder.putWords(of: Self.document(1)) { Self.feed("cocoa", &$0) }
             try store.commit(builder, cursor: [0, 0, 0, 4])
         }
 
@@ -36,10 +36,12 @@ struct IndexCommandTests {
             )
         }
 
-        static func feed(_ text: String, _ give: (UnsafeRawBufferPointer, UInt32) -> Void) {
+        static func feed(_ text: String, _ words: inout DocumentWords) {
             var tokenizer = Tokenizer()
             Array(text.utf8).withUnsafeBytes { bytes in
-                tokenizer.tokenize(bytes) { token, position, _, _ in give(token, position) }
+                tokenizer.tokenize(bytes) { token, position, _, _ in
+                    words.add(word: token, at: position)
+                }
             }
         }
 
@@ -96,7 +98,7 @@ struct IndexCommandTests {
         let tokens = TokenVersion(tokenizer: 1, unicode: 0x0F_0000)
         var store = try SearchStore.open(files: files, directory: "/other", tokens: tokens)
         var builder = SegmentBuilder(memoryMax: 1 << 20)
-        builder.put(Fixture.document(1)) { Fixture.feed("a", $0) }
+        builder.putWords(of: Fixture.document(1)) { Fixture.feed("a", &$0) }
         try store.commit(builder, cursor: [])
         let opened = try (0..<2).map { _ in
             let reader = try IndexInspection.openSegment(

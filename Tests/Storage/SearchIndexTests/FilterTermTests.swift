@@ -59,12 +59,12 @@ struct FilterTermTests {
             DocumentFlags.each.map { FilterTerm.flag($0).bytes }
             + [FilterTerm.sender(SearchID(high: 0xA0, low: 1)).bytes, [0]]
         for message in messages {
-            builder.put(message.document) { give in
-                for word in forged { word.withUnsafeBytes { give($0, 0) } }
+            builder.putWords(of: message.document) { words in
+                for word in forged { word.withUnsafeBytes { words.add(word: $0, at: 0) } }
                 for (position, word) in message.words.enumerated() {
-                    Array(word.utf8).withUnsafeBytes { give($0, UInt32(position)) }
+                    Array(word.utf8).withUnsafeBytes { words.add(word: $0, at: UInt32(position)) }
                 }
-                for word in forged { word.withUnsafeBytes { give($0, 9) } }
+                for word in forged { word.withUnsafeBytes { words.add(word: $0, at: 9) } }
             }
         }
         let file = MemoryFile()

@@ -27,9 +27,9 @@ extension SegmentBuilder {
 
     /// Adds a message, its words at positions 0, 1, 2…
     mutating func put(_ message: Message) {
-        put(message.document) { give in
+        putWords(of: message.document) { words in
             for (position, word) in message.words.enumerated() {
-                Array(word.utf8).withUnsafeBytes { give($0, UInt32(position)) }
+                Array(word.utf8).withUnsafeBytes { words.add(word: $0, at: UInt32(position)) }
             }
         }
     }

@@ -33,8 +33,8 @@ struct SearchPreviewTests {
         for conversation in 1...2 as ClosedRange<UInt64> {
             for seq in 1...9 as ClosedRange<UInt64> {
                 let key = DocumentKey(conversation: SearchID(high: 0, low: conversation), seq: seq)
-                builder.put(
-                    SearchDocument(key: key, time: seq, sender: MessageMaker.id(9), flags: [])
+                builder.putWords(
+                    of: SearchDocument(key: key, time: seq, sender: MessageMaker.id(9), flags: [])
                 ) { _ in }
             }
         }

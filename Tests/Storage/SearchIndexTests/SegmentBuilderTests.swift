@@ -18,11 +18,13 @@ import Testing
         var maker = MessageMaker(seed: 1)
         var builder = SegmentBuilder(memoryMax: .max)
         for message in maker.messages(3) {
-            builder.put(message.document) { give in
+            builder.putWords(of: message.document) { words in
                 [UInt8(ascii: "a")].withUnsafeBytes { word in
-                    for position in [highest, 0, highest - 1] { give(word, position) }
+                    for position in [highest, 0, highest - 1] {
+                        words.add(word: word, at: position)
+                    }
                 }
-                [UInt8(ascii: "b")].withUnsafeBytes { give($0, highest) }
+                [UInt8(ascii: "b")].withUnsafeBytes { words.add(word: $0, at: highest) }
             }
         }
         let reader = try Segments.open(Self.bytes(builder))

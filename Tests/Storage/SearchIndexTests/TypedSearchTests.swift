@@ -167,9 +167,11 @@ extension SegmentBuilder {
             time: 1_700_000_000_000 + UInt64(seq) * 1000, sender: SearchID(high: 2, low: 2),
             flags: [])
         var tokenizer = Tokenizer()
-        put(document) { give in
+        putWords(of: document) { words in
             Array(text.utf8).withUnsafeBytes { bytes in
-                tokenizer.tokenize(bytes) { token, position, _, _ in give(token, position) }
+                tokenizer.tokenize(bytes) { token, position, _, _ in
+                    words.add(word: token, at: position)
+                }
             }
         }
     }

@@ -29,9 +29,11 @@ package enum FuzzSearch {
         var builder = SegmentBuilder(memoryMax: 1 << 20)
         var tokenizer = Tokenizer()
         for (number, text) in texts.enumerated() {
-            builder.put(document(number)) { give in
+            builder.putWords(of: document(number)) { words in
                 Array(text.utf8).withUnsafeBytes { bytes in
-                    tokenizer.tokenize(bytes) { token, position, _, _ in give(token, position) }
+                    tokenizer.tokenize(bytes) { token, position, _, _ in
+                        words.add(word: token, at: position)
+                    }
                 }
             }
         }

@@ -56,14 +56,6 @@ package struct SegmentBuilder: Sendable {
                 isRemoval: false))
     }
 
-    /// The same for words that are already cut: `feed` calls its argument for each.
-    package mutating func put(
-        _ document: SearchDocument,
-        feed: ((_ word: UnsafeRawBufferPointer, _ position: UInt32) -> Void) -> Void
-    ) {
-        putWords(of: document) { words in feed { words.add(word: $0, at: $1) } }
-    }
-
     /// Removes a document, which need not be there.
     package mutating func remove(_ key: DocumentKey) {
         add(

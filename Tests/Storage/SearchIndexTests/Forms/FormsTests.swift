@@ -20,12 +20,12 @@ struct FormsTests {
                         key: DocumentKey(conversation: SearchID(high: 1, low: 1), seq: UInt64(seq)),
                         time: UInt64(seq), sender: SearchID(high: 2, low: 2), flags: [])
                     let text = texts[seq]
-                    builder.put(document) { give in
+                    builder.putWords(of: document) { words in
                         var count: UInt32 = 0
                         tokenizer.tokenize(text.utf8Span.span) { term, position, _ in
-                            give(term, position)
+                            words.add(word: term, at: position)
                         } variants: { term, _ in
-                            if hasVariants { give(term, count) }
+                            if hasVariants { words.add(word: term, at: count) }
                             count += 1
                         }
                     }
