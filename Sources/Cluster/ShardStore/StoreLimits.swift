@@ -17,6 +17,8 @@ package enum StoreLimits {
     static let roundNsMax: UInt64 = 15_000_000
     /// How long anything else waits in the hope of sharing a sync or a write: 5 ms.
     static let holdNs: UInt64 = 5_000_000
+    /// In the long run, at most one in so many commit notices for a peer is held in vain.
+    static let holdPenalty: Int = 64
     /// Small batches that go to a leader before it answers. It answers when it makes an entry, so
     /// with only one, commands that come a moment later would miss that entry.
     static let forwardedBatchesMax = 4

@@ -6,7 +6,9 @@ import Replication
 /// Raft messages of all groups share one frame.
 ///
 /// A *commit notice* is an append without entries. Unless the peer has a client that waits for it,
-/// it may be held back, and then leaves with the next frame for that peer.
+/// it may be held back, and then leaves with the next frame for that peer. If no frame comes in
+/// time, the hold has cost a timer and delayed the peer's readers, who may be the next to write. So
+/// where that happens repeatedly, notices leave at once for a while.
 struct OutgoingFrames {
     /// A frame whose sender must hear if it is lost for certain.
     enum Request: Equatable {
@@ -24,6 +26,8 @@ struct OutgoingFrames {
         /// True if it has something that must go in this step.
         var isDue: Bool = false
         var heldUntilNs: UInt64?
+        /// It rises with each hold that runs out, and falls by one with each notice.
+        var penalty: Int = 0
         /// For each shard, the last entry with commands of the peer, until it hears of the commit.
         var awaited: SortedMap<GroupID, LogIndex> = SortedMap()
 
@@ -34,6 +38,19 @@ struct OutgoingFrames {
             guard let index = awaited[item.group] else { return entries.isEmpty }
             if commit >= index { awaited.remove(item.group) }
             return false
+        }
+
+        /// Begins or continues a hold, and returns its end; nil if the notices must leave now.
+        mutating func hold(at nowNs: UInt64) -> UInt64? {
+            if let heldUntilNs {
+                if nowNs < heldUntilNs { return heldUntilNs }
+                penalty += StoreLimits.holdPenalty
+                return nil
+            }
+            penalty = max(0, penalty - 1)
+            // A single hold that runs out, as at the end of a burst, is forgiven.
+            if penalty < StoreLimits.holdPenalty { heldUntilNs = nowNs + StoreLimits.holdNs }
+            return heldUntilNs
         }
     }
 
@@ -89,9 +106,7 @@ struct OutgoingFrames {
         var earliestNs: UInt64?
         for place in 0..<queues.count
         where !queues[at: place].isDue && queues[at: place].messages.count > 0 {
-            let untilNs = queues[at: place].heldUntilNs ?? nowNs + StoreLimits.holdNs
-            queues[at: place].heldUntilNs = untilNs
-            if mayHold, nowNs < untilNs {
+            if let untilNs = queues[at: place].hold(at: nowNs), mayHold {
                 earliestNs = min(earliestNs ?? untilNs, untilNs)
             } else {
                 queues[at: place].isDue = true
