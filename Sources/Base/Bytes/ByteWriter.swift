@@ -16,7 +16,9 @@ package struct ByteWriter: Sendable {
     /// An empty writer with room for `capacity` bytes.
     package init(capacity: Int = 64) {
         let bytes = capacity < Self.largeBytes ? capacity : max(capacity, Self.mappedBytes)
-        storage = bytes > 0 ? [UInt8](unsafeUninitializedCapacity: bytes) { _, _ in } : []
+        // The initializer with a capacity would run unspecialized, at three times the cost.
+        storage = []
+        if bytes > 0 { storage.reserveCapacity(bytes) }
     }
 
     /// Everything written so far.
