@@ -22,15 +22,12 @@ enum SearchDocuments {
     /// The document of an entry; nil when it has none: it is no message, is encrypted, or was
     /// erased.
     static func document(_ entry: Entry) -> (document: SearchDocument, content: Content)? {
-        guard case .message(let message) = entry.body, !message.isErased,
-            !message.content.isEncrypted
-        else { return nil }
+        guard let written = entry.liveContent, !written.isEncrypted else { return nil }
         let document = SearchDocument(
             key: DocumentKey(conversation: SearchID(entry.conversation), seq: entry.seq),
-            time: entry.atMs, sender: SearchID(entry.from), flags: flags(message.content))
+            time: entry.atMs, sender: SearchID(entry.from), flags: flags(written))
         let content = Content(
-            written: message.content,
-            reply: message.content.replyTo.map { replyTerm(entry.conversation, $0) })
+            written: written, reply: written.replyTo.map { replyTerm(entry.conversation, $0) })
         return (document, content)
     }
 

@@ -99,8 +99,11 @@ package final class SearchTouches: Sendable {
                     for seq in seqs { state.batch.add(shard, conversation, seq) }
                 }
                 guard case .entry(let entry, _) = event else { continue }
+                if entry.isMessage {
+                    state.batch.add(shard, new: entry)
+                    continue
+                }
                 switch entry.body {
-                case .message: state.batch.add(shard, new: entry)
                 case .edit(let target, _), .erase(let target):
                     #if PlantedBugs
                         if PlantedBug.forgetEdit.isOn, case .edit = entry.body { continue }

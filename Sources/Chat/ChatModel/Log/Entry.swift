@@ -74,8 +74,19 @@ package struct Entry: Equatable, Sendable {
         set { ownStorage().fields.body = newValue }
     }
 
-    /// Whether it erases a message. Asking ``body`` from another module would copy it.
+    /// Whether it is a message, erased or not. Asking ``body`` from another module would copy it.
+    package var isMessage: Bool { if case .message = storage.fields.body { true } else { false } }
+
+    /// Whether it erases a message.
     package var isErasure: Bool { if case .erase = storage.fields.body { true } else { false } }
+
+    /// What it says, if it is a message and not erased.
+    package var liveContent: MessageContent? {
+        guard case .message(let message) = storage.fields.body, !message.isErased else {
+            return nil
+        }
+        return message.content
+    }
 
     /// The same fields.
     package static func == (left: Self, right: Self) -> Bool {
@@ -89,7 +100,7 @@ package struct Entry: Equatable, Sendable {
 
     /// About what it takes in memory or as JSON without escapes.
     package var estimatedBytes: Int {
-        switch body {
+        switch storage.fields.body {
         case .message(let message):
             320 + message.content.estimatedBytes + (message.replyToUser == nil ? 0 : 56)
                 + message.reactions.count * (48 + Reaction.bytesMax)

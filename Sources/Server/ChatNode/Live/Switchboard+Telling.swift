@@ -49,7 +49,8 @@ extension Switchboard {
 
     /// The conversation that somebody joins by an event.
     private static func joining(in event: Event) -> ConversationID? {
-        guard case .entry(let entry, _) = event, case .membership(_, .joined, _) = entry.body
+        guard case .entry(let entry, _) = event, !entry.isMessage,
+            case .membership(_, .joined, _) = entry.body
         else { return nil }
         return entry.conversation
     }
@@ -98,6 +99,10 @@ extension Switchboard {
         switch event {
         case .entry(let entry, let audience):
             if !audience.bots.isEmpty { workers.bots.note(entry, bots: audience.bots) }
+            if entry.isMessage {
+                hub.publish(SharedEvent(.frame(.entry(entry))), to: audience.members)
+                break
+            }
             let body = entry.body
             if let target = body.target, body.withoutContent != nil {
                 let (readers, newcomers) = audience.split(at: target)

@@ -222,10 +222,8 @@ extension ClosedRange {
 extension ChatModel.Entry {
     /// Whether it is a message, or an edit that may have added a mention.
     fileprivate var mayBePushed: Bool {
-        switch body {
-        case .message: true
-        case .edit(_, let content): !content.mentions.isEmpty
-        default: false
-        }
+        if isMessage { return true }
+        guard case .edit(_, let content) = body else { return false }
+        return !content.mentions.isEmpty
     }
 }
