@@ -21,6 +21,7 @@ package enum FieldBlockFormat {
         guard let tail = ColumnTail(content) else { return nil }
         var columns = (0..<ownColumns + fields.count).map { _ in ByteWriter(capacity: 512) }
         var numbers = [UInt64](repeating: 0, count: columns.count)
+        var found = [UInt64](repeating: 0, count: fields.count)
         var rests = ByteWriter(capacity: tail.valuesEnd)
         var start = 0
         for row in 0..<tail.rowCount {
@@ -30,24 +31,23 @@ package enum FieldBlockFormat {
             start = end
             let trailer = content.number(row, from: tail.trailersStart, width: tail.trailerWidth)
             let turned = turn(trailer &+ tail.trailerBase, by: 8)
-            columns[1].write(varint: zigzag(turned &- numbers[1]))
+            append(varint: zigzag(turned &- numbers[1]), to: &columns[1])
             numbers[1] = turned
-            let restStart = Self.restStart(of: value, after: fields)
-            let restBytes = UInt64(value.count - (restStart ?? 0))
-            columns[0].write(varint: restBytes << 1 | (restStart == nil ? 0 : 1))
-            rests.write(raw: UnsafeRawBufferPointer(rebasing: value[(restStart ?? 0)...]))
+            let restStart = read(fields, of: value, into: &found)
+            let rest = UnsafeRawBufferPointer(rebasing: value[(restStart ?? 0)...])
+            append(varint: UInt64(rest.count) << 1 | (restStart == nil ? 0 : 1), to: &columns[0])
+            rests.write(atMost: rest.count) { $0.write(raw: rest) }
             guard restStart != nil else { continue }
-            var reader = ByteReader(value)
             for place in ownColumns..<columns.count {
-                let field = fields[place - ownColumns]
+                let (field, number) = (fields[place - ownColumns], found[place - ownColumns])
                 if case .bytes(let count) = field {
-                    guard let bytes = try? reader.readRaw(Int(count)) else { return nil }
-                    columns[place].write(raw: bytes)
+                    let range = Int(number)..<Int(number) + Int(count)
+                    let bytes = UnsafeRawBufferPointer(rebasing: value[range])
+                    columns[place].write(atMost: bytes.count) { $0.write(raw: bytes) }
                     continue
                 }
-                guard let number = try? reader.readVarint() else { return nil }
-                let near = field == .length ? restBytes : numbers[place]
-                columns[place].write(varint: zigzag(number &- near))
+                let near = field == .length ? UInt64(rest.count) : numbers[place]
+                append(varint: zigzag(number &- near), to: &columns[place])
                 numbers[place] = number
             }
         }
@@ -116,23 +116,31 @@ package enum FieldBlockFormat {
         try reader.expectEnd()
     }
 
-    /// Where the fields of a value end; nil when it lacks one, or has a varint that is longer than
-    /// need be and so would not come back the same.
-    private static func restStart(of value: UnsafeRawBufferPointer, after fields: [ValueField])
-        -> Int?
-    {
+    /// Notes each field's number, or where its bytes begin. Returns where the fields end; nil when
+    /// the value lacks one, or has a varint that is longer than need be and so would not come back
+    /// the same.
+    private static func read(
+        _ fields: [ValueField], of value: UnsafeRawBufferPointer, into found: inout [UInt64]
+    ) -> Int? {
         var reader = ByteReader(value)
-        for field in fields {
+        for place in fields.indices {
             let start = reader.offset
-            if case .bytes(let count) = field {
+            if case .bytes(let count) = fields[place] {
                 guard (try? reader.readRaw(Int(count))) != nil else { return nil }
+                found[place] = UInt64(start)
             } else {
-                guard (try? reader.readVarint()) != nil,
-                    reader.offset == start + 1 || value[reader.offset - 1] != 0
+                guard let number = try? reader.readVarint(),
+                    reader.offset - start == ByteRoom.bytes(varint: number)
                 else { return nil }
+                found[place] = number
             }
         }
         return reader.offset
+    }
+
+    @inline(__always)
+    private static func append(varint number: UInt64, to column: inout ByteWriter) {
+        column.write(atMost: ByteRoom.varintBytesMax) { $0.write(varint: number) }
     }
 
     private static func code(_ field: ValueField) -> UInt8 {
@@ -202,6 +210,10 @@ private struct Room {
 extension UnsafeRawBufferPointer {
     /// An item of a column of little-endian numbers that a ``ColumnTail`` has placed.
     fileprivate func number(_ row: Int, from start: Int, width: Int) -> UInt64 {
-        self[(start + row * width)...].prefix(width).reversed().reduce(0) { $0 << 8 | UInt64($1) }
+        var number: UInt64 = 0
+        for place in 0..<width {
+            number |= UInt64(self[start + row * width + place]) &<< (8 * place)
+        }
+        return number
     }
 }
