@@ -74,6 +74,8 @@ import WireProtocol
         try #require(
             cluster.run { shards.attempt { try $0.account(bea).isDeleted } == .success(true) })
         cluster.kill(1)
+        // Node 2 may hear of the commit only from the next leader.
+        cluster.pass(seconds: 5)
         #expect(try ask { try $0.account(bea).isDeleted && $0.isMember(bea, of: group) })
         cluster.pass(seconds: 45)
         #expect(try !ask { try $0.isMember(bea, of: group) })
