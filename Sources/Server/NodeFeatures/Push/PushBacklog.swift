@@ -22,16 +22,6 @@ struct Burst: Equatable, Sendable {
     static let membersMax: Int = 16
 
     func isDue(_ nowMs: Milliseconds) -> Bool { nowMs >= extendedMs + PushLimits.readingMs }
-
-    /// Takes in one more message, unless it has been open for too long.
-    mutating func extend(
-        to seq: EntrySequence, at index: LogIndex, for members: [UserID]?, nowMs: Milliseconds
-    ) -> Bool {
-        guard nowMs < openedMs + PushLimits.burstMs else { return false }
-        seqs = seqs.covering(seq...seq)
-        (lastIndex, extendedMs, self.members) = (index, nowMs, members)
-        return true
-    }
 }
 
 /// Where the messages behind each shard's push cursor stand. Every node keeps it, so that the next
@@ -121,10 +111,11 @@ package final class PushBacklog: Sendable {
         let conversation = entry.conversation
         let members = audience.members.count <= Burst.membersMax ? audience.members : nil
         shard.end = PushCursor(index: index + 1, ms: entry.atMs &+ 1)
-        let isExtended = shard.newest[conversation]?.extend(
-            to: entry.seq, at: index, for: members, nowMs: nowMs)
-        if isExtended == true { return }
-        if shard.count < burstsMax {
+        if var burst = shard.newest[conversation], nowMs < burst.openedMs + PushLimits.burstMs {
+            burst.seqs = burst.seqs.covering(entry.seq...entry.seq)
+            (burst.lastIndex, burst.extendedMs, burst.members) = (index, nowMs, members)
+            shard.newest[conversation] = burst
+        } else if shard.count < burstsMax {
             let burst = Burst(
                 conversation: conversation, seqs: entry.seq...entry.seq,
                 start: PushCursor(index: index, ms: entry.atMs), lastIndex: index, openedMs: nowMs,
