@@ -35,8 +35,8 @@ package struct PoolSizes: Sendable, Equatable {
         searches = lanes(cores / 2, atMost: 16)
         hashes = max(1, min(lanes(cores / 2, atMost: 16), megabytes / 8 / Self.hashMegabytes))
         uploads = lanes(cores / 2, atMost: 8)
-        // One hashes its batch while another waits for the disk.
-        uploadBatches = lanes(cores / 2, atMost: 8)
+        // These share one volume. On two cores a second lane would only halve the batches.
+        uploadBatches = min(max(1, cores / 2), 8)
         fileReads = lanes(cores, atMost: 8)
         fileWrites = lanes(cores / 4, atMost: 4)
         hasLiveLane = cores >= 4

@@ -198,16 +198,12 @@ package final class BlobStore: Sendable {
     /// sync. The next ``BlobWriter/finish(as:)`` of any short blob then syncs for all that are
     /// staged. A staged blob may come into the store even if it is abandoned. If the write fails,
     /// none of them is staged.
-    ///
-    /// - Parameter mayBypassCache: a large batch need not stay in the page cache.
-    package func stage(
-        _ uploads: [(writer: BlobWriter, hash: BlobHash)], mayBypassCache: Bool = false
-    ) throws(BlobError) {
+    package func stage(_ uploads: [(writer: BlobWriter, hash: BlobHash)]) throws(BlobError) {
         let short = uploads.compactMap { writer, hash in
             writer.takeShortBlob().map { (writer: writer, blob: ShortBlob(hash: hash, bytes: $0)) }
         }
         if short.isEmpty { return }
-        let locations = try write(short.map(\.blob), mayBypassCache: mayBypassCache)
+        let locations = try write(short.map(\.blob))
         for (upload, location) in zip(short, locations) { upload.writer.note(stagedAt: location) }
     }
 
@@ -230,9 +226,7 @@ package final class BlobStore: Sendable {
     }
 
     /// Appends blobs to the shared volume, except those that are here already and do not move.
-    func write(
-        _ blobs: [ShortBlob], mayBypassCache: Bool = false
-    ) throws(BlobError) -> [BlobLocation] {
+    func write(_ blobs: [ShortBlob]) throws(BlobError) -> [BlobLocation] {
         while true {
             let locations = try appending.withLock { (batch) throws(BlobError) -> [BlobLocation]? in
                 let (known, volume) = try state.withLock { (state) throws(BlobError) in
@@ -244,7 +238,7 @@ package final class BlobStore: Sendable {
                 var appended: ArraySlice<BlobLocation> = []
                 if !new.isEmpty {
                     guard let volume, hasRoom(volume) else { return nil }
-                    appended = try append(new, to: volume, through: &batch, mayBypassCache)[...]
+                    appended = try append(new, to: volume, through: &batch)[...]
                 }
                 return known.map { $0 ?? appended.removeFirst() }
             }
@@ -260,10 +254,9 @@ package final class BlobStore: Sendable {
 
     /// Writes records at the end of the shared volume. `appending` is held.
     private func append(
-        _ blobs: [ShortBlob], to volume: Volume, through batch: inout RecordBatch,
-        _ mayBypassCache: Bool
+        _ blobs: [ShortBlob], to volume: Volume, through batch: inout RecordBatch
     ) throws(BlobError) -> [BlobLocation] {
-        let locations = batch.fill(with: blobs, for: volume, mayBypassCache: mayBypassCache)
+        let locations = batch.fill(with: blobs, for: volume)
         do throws(DiskError) {
             try batch.write(to: volume.file)
         } catch {

@@ -59,34 +59,6 @@ import Testing
         #expect(beyond == 0)
     }
 
-    @Test(
-        "A write past the cache leaves the bytes of any other write, however they are aligned",
-        arguments: Kind.allCases, [true, false])
-    func uncached(_ kind: Kind, isAligned: Bool) throws {
-        let place = try Place(kind)
-        let file = try place.files.open("\(place.root)/a", .create)
-        var written: [UInt8] = []
-        for count in [0, 8_192, 100, 3_000, 20_000, 1_476, 4_097, 4_095, 9_000] {
-            let offset = UInt64(written.count)
-            try SimulatedRandom(seed: offset).bytes(count + 4_097).withUnsafeBytes { memory in
-                let lead = DirectWrite.lead(from: memory.baseAddress, for: offset)
-                let source = memory.dropFirst(isAligned ? lead : lead + 1).prefix(count)
-                try file.write(uncached: UnsafeRawBufferPointer(rebasing: source), at: offset)
-                written += source
-            }
-            #expect(try place.read("a") == written)
-        }
-        let reader = try place.files.open("\(place.root)/a", .read)
-        file.close()
-        for refusing in [reader, file] {
-            written.withUnsafeBytes { memory in
-                let lead = DirectWrite.lead(from: memory.baseAddress, for: 0)
-                let source = UnsafeRawBufferPointer(rebasing: memory[lead...].prefix(8_192))
-                _ = #expect(throws: DiskError.self) { try refusing.write(uncached: source, at: 0) }
-            }
-        }
-    }
-
     @Test("A read from the cache fills all its parts, or fails", arguments: Kind.allCases)
     func cachedRead(_ kind: Kind) throws {
         let place = try Place(kind)

@@ -1,16 +1,14 @@
-"""The upgrade of a cluster of release 0.5.0, node by node and under load, and the way back.
+"""The upgrade of a cluster of release 0.5.0, node by node and under load.
 
 It needs the program of 69bca017, which `Tools/build-released 69bca017` builds.
 """
 
-import http.client
 import json
 import os
-import re
 import subprocess
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -18,13 +16,13 @@ import pytest
 from conftest import Keep, StartNodes
 from everything import Story
 from joiners import JoinedNode, Joiners
-from keeping import Chat, access, admin, magpie
+from keeping import Chat, admin
 from logged import kinds, logged_commands
 from nodes import Node, Nodes
 from provider import CLIENT, SECRET, Provider
 from push_service import PushService
 from rooms import Member
-from servers import BINARIES, output, wait_until
+from servers import BINARIES, wait_until
 from swift_user import SwiftUser
 from tabs import Tabs, is_listed
 from zones import meanwhile, send
@@ -236,53 +234,3 @@ def test_a_cluster_upgrades_and_its_clients_exchange_their_tokens(
         node.restart()
     program.await_events("connected", connections + 1)
     program.do("send", conversation=room, text="still signed in")
-
-
-def upload_together(node: Node, member: Member, sizes: list[int]) -> None:
-    """Sends the last bytes of all files at once, so that the node gets batches."""
-    with ExitStack() as stack:
-        connections = [
-            stack.enter_context(closing(http.client.HTTPConnection("127.0.0.1", node.port)))
-            for _ in sizes
-        ]
-        for connection, size in zip(connections, sizes, strict=True):
-            fields = {"Authorization": f"Bearer {member.token}", "Content-Length": str(size)}
-            connection.request("POST", "/v1/media", os.urandom(size - 1), fields)
-        for connection in connections:
-            connection.send(b".")
-        assert {connection.getresponse().status for connection in connections} == {201}
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(not RELEASED.exists(), reason=f"there is no {RELEASED}")
-def test_after_a_rollback_the_release_reads_volumes_that_were_written_directly(
-    start_nodes: StartNodes,
-) -> None:
-    nodes = start_nodes(1, begin=False, backups="off", passwordHashing="weak")
-    [node] = nodes.all
-    node.program = RELEASED
-    nodes.start()
-    chat = Chat(node.site)
-    chat.write(node.site, os.urandom(3_000))
-    upgrade(node, nodes)
-    [volume] = node.volumes()
-
-    def has_padding() -> bool:
-        upload_together(node, chat.ada, [65_536 + 1_001 * number for number in range(16)])
-        return re.search(rb"(MBLR\x02.{59}){3}", volume.read_bytes(), re.DOTALL) is not None
-
-    wait_until(has_padding, "mark records fill the last block of a batch")
-    chat.ada.upload(b"behind the padding")
-    written = node.media()
-    node.kill()
-    magpie("rollback", "--data", node.data, "--yes")
-    node.program = RELEASED
-    nodes.start()
-    node.await_filled()
-    assert [node.media()[name] for name in ("files", "bytes")] == [
-        written["files"],
-        written["bytes"],
-    ]
-    assert "none damaged" in output(RELEASED, "admin", "media", "verify", *access(node))
-    assert volume.name not in node.log.read_text()
-    chat.check(node.site)

@@ -46,7 +46,7 @@ enum BlobWorld {
             try writer.append(bytes(number, count))
             return (writer: writer, hash: hash(number))
         }
-        try store.stage(uploads, mayBypassCache: true)
+        try store.stage(uploads)
         return try uploads.map { try $0.writer.finish(as: $0.hash) }
     }
 

@@ -189,10 +189,6 @@ package protocol File: AnyObject, Sendable {
     func map() throws(DiskError) -> MappedBytes
     /// Writes all of `source` at `offset`.
     func write(_ source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError)
-    /// As ``write(_:at:)``, but whole blocks go past the page cache if the file system allows it,
-    /// and if `source` is aligned in memory as `offset` is in the file (``DirectWrite``). The call
-    /// then waits for the disk, and so does the first read. It still takes a ``sync()``.
-    func write(uncached source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError)
     /// Makes all written bytes and the size durable (fdatasync). A failure is never retried: the
     /// caller must stop trusting the file.
     func sync() throws(DiskError)
@@ -229,13 +225,6 @@ extension File {
     package func readIfCached(
         into parts: [UnsafeMutableRawBufferPointer], at offset: UInt64
     ) -> Bool { false }
-
-    /// A file in memory has no cache to pass.
-    package func write(
-        uncached source: UnsafeRawBufferPointer, at offset: UInt64
-    ) throws(DiskError) {
-        try write(source, at: offset)
-    }
 
     /// A file in memory has no holes.
     package func allocatedBytes() throws(DiskError) -> UInt64 { try size() }

@@ -8,17 +8,9 @@ import Synchronization
 /// a close could read another file. Therefore users are counted: bit 0 of `users` says "closing",
 /// the bits above it count calls under way, and whoever leaves last closes the number.
 final class LinuxFile: File {
-    /// A second descriptor of the file, with `O_DIRECT`.
-    private enum Direct {
-        case untried
-        case open(LinuxFile)
-        case refused
-    }
-
     let path: String
     private let descriptor: Int32
     private let users = Atomic<UInt64>(0)
-    private let direct: Mutex<Direct> = Mutex(.untried)
 
     init(descriptor: Int32, path: String) {
         self.descriptor = descriptor
@@ -109,44 +101,6 @@ final class LinuxFile: File {
         }
     }
 
-    func write(uncached source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError) {
-        guard let blocks = DirectWrite.blocks(of: source, at: offset), let twin = directTwin()
-        else { return try write(source, at: offset) }
-        func put(_ part: Range<Int>, into file: LinuxFile) throws(DiskError) {
-            try file.write(.init(rebasing: source[part]), at: offset + UInt64(part.lowerBound))
-        }
-        try put(0..<blocks.lowerBound, into: self)
-        do {
-            try put(blocks, into: twin)
-        } catch {
-            // Some file systems accept the flag, and then refuse the write.
-            guard error.reason == .system(EINVAL) else { throw error }
-            direct.withLock { $0 = .refused }
-            try put(blocks, into: self)
-        }
-        try put(blocks.upperBound..<source.count, into: self)
-    }
-
-    private func directTwin() -> LinuxFile? {
-        direct.withLock { direct in
-            if case .untried = direct { direct = reopenDirect().map(Direct.open) ?? .refused }
-            guard case .open(let twin) = direct else { return nil }
-            return twin
-        }
-    }
-
-    /// With larger pages or blocks, the ends of a write would share one with its middle.
-    private func reopenDirect() -> LinuxFile? {
-        guard getpagesize() == DirectWrite.blockBytes, let status = try? status(),
-            status.st_blksize <= DirectWrite.blockBytes, (try? enter("open")) != nil
-        else { return nil }
-        defer { leave() }
-        // The path may lead to another file by now, or to none.
-        let access = fcntl(descriptor, F_GETFL) & O_ACCMODE
-        let twin = Glibc.open("/proc/self/fd/\(descriptor)", access | __O_DIRECT | O_CLOEXEC)
-        return twin < 0 ? nil : LinuxFile(descriptor: twin, path: path)
-    }
-
     func sync() throws(DiskError) {
         try enter("fdatasync")
         defer { leave() }
@@ -182,7 +136,6 @@ final class LinuxFile: File {
         if users.bitwiseOr(1, ordering: .acquiringAndReleasing).oldValue == 0 {
             Glibc.close(descriptor)
         }
-        direct.withLock { $0 = .refused }
     }
 
     private static func position(

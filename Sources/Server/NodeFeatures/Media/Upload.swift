@@ -82,8 +82,7 @@ final class Upload: UploadPort {
             succeeds(ending) { try $0.complete(with: ending.last) }
         }
         do {
-            try UploadSink.stage(
-                staged.map { ($0.upload.sink, $1) }, in: writer.blobs, hasPeers: writer.hasPeers)
+            try UploadSink.stage(staged.map { ($0.upload.sink, $1) }, in: writer.blobs)
         } catch {
             let failure = writer.blobFailure(error)
             for (ending, _) in staged { ending.answer(.failure(failure)) }

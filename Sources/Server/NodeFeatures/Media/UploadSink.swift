@@ -57,17 +57,12 @@ final class UploadSink: @unchecked Sendable {
     }
 
     /// Writes complete short files at once, so that they share a sync.
-    static func stage(
-        _ files: [(sink: UploadSink, blob: BlobID)], in blobs: BlobStore, hasPeers: Bool
-    ) throws {
+    static func stage(_ files: [(sink: UploadSink, blob: BlobID)], in blobs: BlobStore) throws {
         #if PlantedBugs
             // The name is then made of the hash, so ``sync(_:)`` stages each file.
             if PlantedBug.shareBytes.isOn { return }
         #endif
-        // Peers fetch their copies at once, and a lone upload shows that the node has time.
-        try blobs.stage(
-            files.map { ($0.sink.writer, BlobName.file($0.blob).hash) },
-            mayBypassCache: !hasPeers && files.count > 1)
+        try blobs.stage(files.map { ($0.sink.writer, BlobName.file($0.blob).hash) })
         blobs.startWriteback()
     }
 

@@ -44,9 +44,6 @@ package final class UploadWriter: Sendable {
         self.blobs = blobs
     }
 
-    /// Whether other nodes copy the files.
-    var hasPeers: Bool { !shards.isAlone }
-
     /// An id for a new file.
     func newBlobID() -> BlobID { media.newBlobID(random) }
 
