@@ -13,7 +13,7 @@ from conftest import Keep
 from keeping import Chat, admin, magpie
 from people import LiveSocket, Site
 from rooms import Member
-from servers import BINARIES, Program, await_acquainted, free_port, wait_until
+from servers import BINARIES, Program, await_acquainted, free_ports, wait_until
 from zones import PATIENCE_SECONDS, ZoneNode, Zones, meanwhile, send
 
 PLACEMENT = ["placement", "set", "--survive", "zone", "--leader-region", "eu"]
@@ -186,9 +186,7 @@ def test_a_transfer_lasts_until_it_is_unpinned(zones: Zones) -> None:
 @pytest.mark.slow
 def test_one_command_starts_six_nodes_in_three_zones(own_folder: Path, keep: Keep) -> None:
     """Five vote, at most two in a zone, and the learner serves like the others."""
-    ports = [free_port() for _ in range(6)]
-    while ports != list(range(ports[0], ports[0] + 6)):
-        ports = [*ports[1:], free_port()]
+    ports = free_ports(6)
     command = [str(BINARIES / "magpie"), "cluster", "--nodes", "6", "--zones", "3"]
     cluster = Program([*command, "--data", str(own_folder), "--port", str(ports[0])], own_folder)
     keep(cluster)

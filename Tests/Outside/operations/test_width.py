@@ -4,7 +4,7 @@ import json
 import subprocess
 
 import pytest
-from servers import BINARIES, ROOT, free_port
+from servers import BINARIES, ROOT, free_ports
 
 TABLE = "Benchmarks/MagpieBench/Width/rows.txt"
 
@@ -13,9 +13,7 @@ def width(folder, *words, table=None):
     if table:
         (folder / TABLE).parent.mkdir(parents=True)
         (folder / TABLE).write_text(table)
-    # It takes 36 ports in a row.
-    ports = [free_port() for _ in range(72)]
-    port = next(one for one in ports if {*range(one, one + 36)} <= {*ports})
+    port = free_ports(36)[0]
     return subprocess.run(
         [BINARIES / "magpie-bench", "width", f"--port={port}", f"--directory={folder}", *words],
         cwd=folder if table else ROOT,

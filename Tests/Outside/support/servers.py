@@ -47,6 +47,22 @@ def free_port() -> int:
     raise AssertionError("all ports of this test process are taken")
 
 
+def free_ports(count: int) -> range:
+    """Free ports in a row. Nodes talk to each other 1,000 ports higher, so those are free too."""
+    row: list[int] = []
+    # Two rounds also find the row in whose middle the first round began.
+    for _ in range(500):
+        port = free_port()
+        try:
+            socket.create_server(("127.0.0.1", port + 1_000)).close()
+        except OSError:
+            continue
+        row = [*row, port] if row[-1:] == [port - 1] else [port]
+        if len(row) == count:
+            return range(row[0], port + 1)
+    raise AssertionError(f"this test process has no {count} free ports in a row")
+
+
 def wait_until(condition: Callable[[], bool], what: str, seconds: float = 30) -> None:
     """Looks again and again, and fails with `what` when it never becomes true."""
     end = time.monotonic() + seconds
@@ -173,18 +189,7 @@ class Cluster(Service):
     def __init__(self, folder: Path) -> None:
         folder.mkdir(parents=True, exist_ok=True)
         self.data = folder / "node-1"
-        while True:
-            first = free_port()
-            if (free_port(), free_port()) != (first + 1, first + 2):
-                continue
-            try:
-                for node in range(3):
-                    # Nodes talk to each other 1,000 ports above.
-                    for port in (first + node, first + node + 1_000):
-                        socket.create_server(("127.0.0.1", port)).close()
-                break
-            except OSError:
-                continue
+        first = free_ports(3)[0]
         command = [str(BINARIES / "magpie"), "cluster", "--nodes", "3", "--rate-limits", "off"]
         command += ["--shards", "4"]
         super().__init__([*command, "--data", str(folder), "--port", str(first)], folder)
