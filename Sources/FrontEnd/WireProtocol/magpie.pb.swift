@@ -1695,6 +1695,16 @@ nonisolated struct WireConversation: @unchecked Sendable {
     set {_uniqueStorage()._activeAtMs = newValue}
   }
 
+  /// That time without hidden replies. Absent unless the newest message is one.
+  var shownAtMs: UInt64 {
+    get {_storage._shownAtMs ?? 0}
+    set {_uniqueStorage()._shownAtMs = newValue}
+  }
+  /// Returns true if `shownAtMs` has been explicitly set.
+  var hasShownAtMs: Bool {_storage._shownAtMs != nil}
+  /// Clears the value of `shownAtMs`. Subsequent reads from it will return its default value.
+  mutating func clearShownAtMs() {_uniqueStorage()._shownAtMs = nil}
+
   /// Absent in a plain conversation.
   var encryption: WireEncryption {
     get {_storage._encryption ?? WireEncryption()}
@@ -6984,7 +6994,7 @@ nonisolated extension WireRelation: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{1}encryption\0\u{1}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0\u{3}active_at_ms\0\u{3}unread_mentions\0\u{1}deleted\0\u{1}threads\0\u{3}last_message\0\u{3}open_past\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{1}encryption\0\u{1}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0\u{3}active_at_ms\0\u{3}unread_mentions\0\u{1}deleted\0\u{1}threads\0\u{3}last_message\0\u{3}open_past\0\u{3}shown_at_ms\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -7015,6 +7025,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _retentionMax: WireRetention? = nil
     var _expiredSeq: UInt64 = 0
     var _activeAtMs: UInt64 = 0
+    var _shownAtMs: UInt64? = nil
     var _encryption: WireEncryption? = nil
     var _unreadMentions: UInt64 = 0
     var _deleted: Bool = false
@@ -7059,6 +7070,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _retentionMax = source._retentionMax
       _expiredSeq = source._expiredSeq
       _activeAtMs = source._activeAtMs
+      _shownAtMs = source._shownAtMs
       _encryption = source._encryption
       _unreadMentions = source._unreadMentions
       _deleted = source._deleted
@@ -7117,6 +7129,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 32: try { try decoder.decodeSingularMessageField(value: &_storage._threads) }()
         case 33: try { try decoder.decodeSingularMessageField(value: &_storage._lastMessage) }()
         case 34: try { try decoder.decodeSingularBoolField(value: &_storage._openPast) }()
+        case 35: try { try decoder.decodeSingularUInt64Field(value: &_storage._shownAtMs) }()
         default: break
         }
       }
@@ -7231,6 +7244,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._openPast != false {
         try visitor.visitSingularBoolField(value: _storage._openPast, fieldNumber: 34)
       }
+      try { if let v = _storage._shownAtMs {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 35)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7268,6 +7284,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._retentionMax != rhs_storage._retentionMax {return false}
         if _storage._expiredSeq != rhs_storage._expiredSeq {return false}
         if _storage._activeAtMs != rhs_storage._activeAtMs {return false}
+        if _storage._shownAtMs != rhs_storage._shownAtMs {return false}
         if _storage._encryption != rhs_storage._encryption {return false}
         if _storage._unreadMentions != rhs_storage._unreadMentions {return false}
         if _storage._deleted != rhs_storage._deleted {return false}

@@ -452,6 +452,7 @@ package enum WireSchema: String, Sendable {
             "retentionMax":{"$ref":"#/components/schemas/Retention","description":"The operator's limit."},\#
             "expiredSeq":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"All messages up to here have expired."},\#
             "activeAtMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Orders the list: the time of the newest message, or of the caller's joining or leaving."},\#
+            "shownAtMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"That time without hidden replies. Absent unless the newest message is one."},\#
             "encryption":{"$ref":"#/components/schemas/Encryption","description":"Absent in a plain conversation."},\#
             "unreadMentions":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"The unread messages that name or answer the caller."},\#
             "deleted":{"type":"boolean","description":"It is deleted for everybody. `left` is true too."},\#

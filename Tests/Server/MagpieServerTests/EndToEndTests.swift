@@ -162,6 +162,9 @@ import WireProtocol
         #expect(newest.threads.map(\.replyCount) == [3] && newest.later == nil)
         let oldest = try await thread.page(try #require(newest.earlier), limit: 2)
         #expect(oldest.messages == [all[1]] && oldest.earlier == nil && oldest.later != nil)
+        let listed = try await ann.threads(in: room, onlyFollowed: true)
+        #expect(listed.threads == newest.threads && listed.messages == [all[0], all[3]])
+        #expect(try await ann.threads(in: room, before: all[3].seq).threads.isEmpty)
 
         for start in [ChatPage.Anchor.newest, .after(0)] {
             var (texts, next) = ([String](), Optional(start))

@@ -24,6 +24,25 @@ extension ListQueries {
         return min(max(messageMs, try time(of: member.joinedSeq)), headMs)
     }
 
+    /// A present member's time without the hidden replies, by which a client that shows threads
+    /// orders its list. Nil unless the newest message is such a reply.
+    func shownAtMs(
+        _ conversation: ConversationID, _ head: HeadRow, _ member: MemberRow, _ times: ShownTimes
+    ) throws -> Milliseconds? {
+        guard let runs = try ReplyRuns(view, conversation),
+            let newest = try ListRow.newestMessage(view, conversation, head),
+            newest.seq > member.joinedSeq, try runs.contains(newest.seq)
+        else { return nil }
+        let expiredSeq = try RetentionRow.read(view, conversation).textSeq
+        let start = min(max(member.joinedSeq, expiredSeq), newest.seq)
+        let gap = try MessageGaps(view, conversation, passing: runs)
+            .gap(in: (start + 1)..<(newest.seq + 1), fromEnd: true)
+        // An imported message may be older than the member's joining.
+        return try [member.joinedSeq, gap.lowerBound - 1].filter { $0 > 0 }.map {
+            times.shown(try view.existingEntry(conversation, $0).entry.atMs, of: $0)
+        }.max()
+    }
+
     /// Fetches the entries among which the search for the last message nearly always ends.
     private func prefetchActivity(
         _ conversation: ConversationID, _ head: HeadRow, _ member: MemberRow

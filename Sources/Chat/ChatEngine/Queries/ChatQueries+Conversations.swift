@@ -32,6 +32,10 @@ extension ChatQueries {
             lastAtMs: last?.atMs ?? times.shown(head.lastAtMs, of: head.seq),
             isHistoryOpen: member.left == nil && head.openSince != nil, pins: try pins(in: sight))
         whole.activeAtMs = try list.activeAtMs(conversation, head, member, times)
+        // Otherwise the last entry is a message that the conversation shows.
+        if member.left == nil, state.last?.body.isShownMessage != true {
+            whole.shownAtMs = try list.shownAtMs(conversation, head, member, times)
+        }
         whole.isPastOpen = member.left == nil && head.openSince == 1
         whole.isOpen = member.left == nil && head.isOpen
         whole.isAdminsOnly = member.left == nil && head.isAdminsOnly

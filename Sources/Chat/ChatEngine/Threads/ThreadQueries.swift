@@ -49,13 +49,10 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
         }
         .sorted { $0.seq > $1.seq }.prefix(Self.listedThreadsMax)
         let threads = try threads(of: newest.map(\.root), reader).sorted { $0.lastSeq > $1.lastSeq }
-        let spans =
-            try rootSpans(threads.map(\.root), reader) + threads.map { $0.lastSeq...$0.lastSeq }
         let hasMore = roots.count > newest.count
         var page = PageView(
             conversation: conversation,
-            entries: try chat.entries(
-                in: spans.sorted { $0.lowerBound < $1.lowerBound }, for: reader),
+            entries: try rootsAndNewestReplies(of: threads, reader),
             hasMore: hasMore, hasMoreBefore: hasMore, hasMoreAfter: false, floor: reader.sight.floor
         )
         (page.threads, page.counts) = (threads, try counts(of: reader))
@@ -75,7 +72,14 @@ package struct ThreadQueries<View: RowView>: FeatureQueries {
         return try threads(of: Set(roots).sorted(), reader)
     }
 
-    private func threads(of roots: [EntrySequence], _ reader: Reader<View>) throws -> [ThreadView] {
+    /// What a list shows of some threads, ascending.
+    func rootsAndNewestReplies(of threads: [ThreadView], _ reader: Reader<View>) throws -> [Entry] {
+        let spans =
+            try rootSpans(threads.map(\.root), reader) + threads.map { $0.lastSeq...$0.lastSeq }
+        return try chat.entries(in: spans.sorted { $0.lowerBound < $1.lowerBound }, for: reader)
+    }
+
+    func threads(of roots: [EntrySequence], _ reader: Reader<View>) throws -> [ThreadView] {
         let conversation = reader.sight.conversation
         guard try ReplyRuns(view, conversation) != nil else { return [] }
         let (unread, times) = (try reader.unread(), try chat.times(of: conversation, reader.head))

@@ -52,6 +52,8 @@ package enum PagePart: Equatable, Sendable {
     case thread(EntrySequence, PageAnchor)
     /// The roots and newest replies of the threads that count for the asker.
     case unreadThreads
+    /// The roots and newest replies of the threads that were last active before a seq.
+    case threads(before: EntrySequence?, areFollowed: Bool)
     /// The messages that name or answer the asker; without an anchor, the oldest unread ones.
     case mentions(PageAnchor?, areUnread: Bool)
 }

@@ -153,6 +153,8 @@ package struct ConversationView: Equatable, Sendable {
     package var lastAtMs: Milliseconds
     /// The time by which the asker's list is ordered; 0 from a server that does not tell it.
     package var activeAtMs: Milliseconds = 0
+    /// That time without the hidden replies; nil unless the newest message is one.
+    package var shownAtMs: Milliseconds?
     /// Whoever joins may read what was said since this was switched on.
     package var isHistoryOpen: Bool
     /// Whoever joins may read from the first entry.

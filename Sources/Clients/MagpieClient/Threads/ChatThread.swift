@@ -130,6 +130,17 @@ extension ChatClient {
         return try await opened(view, of: room)
     }
 
+    /// Up to `limit` (1…200) threads of a conversation, the one with the newest reply first. The
+    /// page's messages are their roots and newest replies. Go on `before` the position that its
+    /// ``ChatPage/earlier`` names.
+    public func threads(
+        in conversation: String, onlyFollowed: Bool = false, before: UInt64? = nil, limit: Int = 50
+    ) async throws(ChatError) -> ChatPage {
+        let room: ConversationID = try id(conversation, "conversation")
+        let view = try await ask(PageCalls.listThreads(room, (before, limit), onlyFollowed))
+        return try await opened(view, of: room)
+    }
+
     func opened(
         _ view: PageView, of room: ConversationID
     ) async throws(ChatError) -> ChatPage {

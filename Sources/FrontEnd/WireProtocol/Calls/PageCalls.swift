@@ -16,6 +16,17 @@ package enum PageCalls {
         .get, "/v1/conversations/:conversation/threads", .user, id: "listUnreadThreads",
         takes: InPath.conversation, gives: page)
 
+    /// The flag leaves out the threads that the caller does not follow.
+    package static let listThreads = Endpoint<
+        (ConversationID, (EntrySequence?, Int), Bool), PageView
+    >(
+        .get, "/v1/conversations/:conversation/thread-list", .user, id: "listThreads",
+        takes: .all(
+            InPath.conversation, .all(InQuery.number("before"), InQuery.limit),
+            InQuery.flag("following")), gives: page,
+        note: "It lists the threads by their newest reply. While moreBefore is true, pass "
+            + "firstSeq as before. With following=true, it has only those that the caller follows.")
+
     package static let listReplies = Endpoint<(ConversationID, EntrySequence, Window), PageView>(
         .get, "/v1/conversations/:conversation/threads/:seq", .user, id: "listReplies",
         takes: .all(InPath.conversation, InPath.seq, window), gives: page,

@@ -30,6 +30,7 @@ enum WireViews {
                 last: wire.hasLast ? try entry(wire.last) : nil, hasLeft: wire.left),
             lastAtMs: wire.lastAtMs, isHistoryOpen: wire.openHistory, pins: wire.pins)
         view.activeAtMs = wire.activeAtMs
+        view.shownAtMs = wire.hasShownAtMs ? wire.shownAtMs : nil
         (view.isOpen, view.isAdminsOnly) = (wire.open, wire.adminsOnly)
         if !wire.avatar.isEmpty { view.profile.avatar = wire.avatar }
         if !wire.description_p.isEmpty { view.profile.description = wire.description_p }

@@ -48,6 +48,7 @@ struct WireWriter {
         if let counts = view.state.threads { wire.threads = WireThreadCounts(counts) }
         wire.lastAtMs = view.lastAtMs
         wire.activeAtMs = view.activeAtMs
+        if let atMs = view.shownAtMs { wire.shownAtMs = atMs }
         wire.left = view.state.hasLeft
         wire.deleted = view.state.isDeleted
         wire.openHistory = view.isHistoryOpen

@@ -55,6 +55,12 @@ package final class Conversations: Feature {
                 call.input, part: .unreadThreads, limit: Limits().pageDefault, for: call.identity,
                 answer: fitting(answer, .newest))
         }
+        routes.on(PageCalls.listThreads, reading: .conversation) { [self] call, answer in
+            let (id, (before, limit), areFollowed) = call.input
+            page(
+                id, part: .threads(before: before, areFollowed: areFollowed), limit: limit,
+                for: call.identity, answer: answer)
+        }
         routes.on(PageCalls.listReplies, reading: .conversation) { [self] call, answer in
             let (id, seq, (anchor, limit)) = call.input
             page(
@@ -150,6 +156,10 @@ package final class Conversations: Feature {
                     try queries.threads.thread(
                         seq, in: id, asker: asker, anchor: anchor, limit: limit)
                 case .unreadThreads: try queries.threads.unreadThreads(in: id, asker: asker)
+                case .threads(let before, let areFollowed):
+                    try queries.threads.list(
+                        in: id, asker: asker, before: before, limit: limit, areFollowed: areFollowed
+                    )
                 case .mentions(let anchor, let areUnread):
                     try queries.mentions.mentions(
                         in: id, asker: asker, anchor: anchor, limit: limit, areUnread: areUnread)
