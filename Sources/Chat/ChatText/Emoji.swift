@@ -45,6 +45,18 @@ package enum Emoji {
         return emoji + "\u{FE0F}"
     }
 
+    /// From code points as Slack writes them, such as `1f44d-1f3fb`. Nil unless they are one emoji.
+    static func numbered(_ code: String) -> String? {
+        guard code.utf8.count <= 100 else { return nil }
+        let numbers = code.parts(separatedBy: "-")
+        let signs = numbers.compactMap { UInt32($0, radix: 16).flatMap { Unicode.Scalar($0) } }
+        let emoji = String(String.UnicodeScalarView(signs))
+        guard signs.count == numbers.count, emoji.count == 1, let first = signs.first,
+            first.properties.isEmoji, !first.isASCII
+        else { return nil }
+        return qualified(emoji)
+    }
+
     private static let flagLetters: ClosedRange<UInt32> = 0x1F1E6...0x1F1FF
     private static let tones: ClosedRange<UInt32> = 0x1F3FB...0x1F3FF
 

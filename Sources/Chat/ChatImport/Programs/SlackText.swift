@@ -12,15 +12,22 @@ struct SlackText {
         let (written, blocks) = (entry["text"].text, entry["blocks"].array)
         let converted = layout.text(entry["text"])
         // A person's rich text repeats the text. An app's text is a summary for notifications.
-        let richTexts = Self.texts(in: blocks.filter(Self.isRich))
+        let (richTexts, newEmoji) = Self.texts(in: blocks.filter(Self.isRich))
         let hasRichWords = Self.hasWords(richTexts)
-        let isRepeated = written.map { Self.areWords(of: richTexts, in: [$0]) } ?? false
-        // Only rich text tells a style from a sign that was typed, but it lacks some names.
         let all = blocks.map(layout.block)
+        let rich = zip(blocks, all).filter { Self.isRich($0.0) }.map(\.1)
+        // Pieces may end within a word, which is whole again once they are joined.
+        let isRepeated =
+            written.map {
+                Self.areWords(of: richTexts, in: [$0])
+                    || Self.hasWords(rich) && Self.areWords(of: rich, in: [converted])
+            } ?? false
+        // Only rich text tells a style from a sign that was typed, and what a new emoji looks like.
+        // But it lacks some names.
         let isWhole =
-            zip(blocks, all).contains { Self.isRich($0.0) && Markup.hasSigns($0.1) }
+            (!newEmoji.isEmpty || rich.contains(where: Markup.hasSigns))
             && (Self.letters([converted]) == Self.letters(all)
-                || Self.areWords(of: [converted], in: all))
+                || Self.areWords(of: [converted], in: all + newEmoji))
         var lines = zip(blocks, all).filter { !isRepeated || isWhole || !Self.isRich($0.0) }.map(
             \.1)
         let isInBlocks = !lines.isEmpty && Self.areWords(of: [converted], in: lines)
@@ -79,12 +86,18 @@ struct SlackText {
     }
 
     /// What the pieces of rich text say, as the text beside them would spell it; in any order.
-    private static func texts(in blocks: [JSON]) -> [String] {
-        var (texts, rest) = ([String](), blocks)
+    /// `newEmoji` are the emoji among them whose names Magpie does not know.
+    private static func texts(in blocks: [JSON]) -> (all: [String], newEmoji: [String]) {
+        var (texts, newEmoji, rest) = ([String](), [String](), blocks)
         while let element = rest.popLast() {
             texts += ["text", "url", "user_id", "name"].compactMap { element[$0].text }
+            if element["unicode"].exists, let name = element["name"].text, Emoji.named(name) == nil
+            {
+                newEmoji.append(name)
+                if let tone = element["skin_tone"].integer { newEmoji.append("skin-tone-\(tone)") }
+            }
             rest += element["elements"].array
         }
-        return texts
+        return (texts, newEmoji)
     }
 }

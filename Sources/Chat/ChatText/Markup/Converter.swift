@@ -58,13 +58,21 @@ package struct Converter {
     }
 
     /// A link that Slack may have made by itself: it turns `setup.py` into a link to
-    /// `http://setup.py`, even in code.
+    /// `http://setup.py`, and a long number into one to `tel:`, even in code.
     func slackLink(_ label: String?, to address: String, isInCode: Bool) -> String {
+        if isInCode || author == .person, let label, Self.dials(address, label) { return label }
         if isInCode {
             guard let label = label?.trimmed.nonEmpty else { return address }
             return Markup.spells(label, address) ? label : "\(label) (\(address))"
         }
         if author == .person, let label, address == "http://" + Markup.bare(label) { return label }
         return link(label, to: address)
+    }
+
+    /// Whether the label has the digits that the address calls. Slack may leave out the last ones.
+    private static func dials(_ address: String, _ label: String) -> Bool {
+        guard address.begins(with: "tel:") else { return false }
+        let called = address.filter(\.isNumber)
+        return !called.isEmpty && label.filter(\.isNumber).begins(with: called)
     }
 }

@@ -30,15 +30,25 @@ extension SlackLayout {
         }
     }
 
+    /// Slack cuts code wherever it suspects a link, so neighbouring pieces of code are joined.
     private func line(_ elements: JSON) -> String {
-        var writer = MarkupWriter()
+        var runs: [(text: String, style: TextStyle)] = []
         for element in map(elements, { $0 }) {
             let style = TextStyle(
                 Self.styles.filter { element["style"][$0.field].isTrue }.map(\.style))
-            if style.contains(.code) {
-                writer.write(text: piece(element, isInCode: true), style: style)
+            let text = piece(element, isInCode: style.contains(.code))
+            if style.contains(.code), runs.last?.style == style {
+                runs[runs.count - 1].text += text
             } else {
-                writer.write(markup: piece(element, isInCode: false), style: style)
+                runs.append((text, style))
+            }
+        }
+        var writer = MarkupWriter()
+        for (text, style) in runs {
+            if style.contains(.code) {
+                writer.write(text: text, style: style)
+            } else {
+                writer.write(markup: text, style: style)
             }
         }
         return writer.finish()
@@ -68,9 +78,12 @@ extension SlackLayout {
             let toned = element["skin_tone"].integer.flatMap {
                 Emoji.named("\(name)::skin-tone-\($0)")
             }
-            return toned ?? Emoji.named(name) ?? escaped(":\(name):")
+            return toned ?? Emoji.named(name) ?? field("unicode").flatMap(Emoji.numbered)
+                ?? escaped(":\(name):")
         default:
-            guard let address = field("url") else { return literal("text") ?? "" }
+            guard let written = field("url") else { return literal("text") ?? "" }
+            // Some of Slack's clients escape an address here as they do in a message's text.
+            let address = converter.convert(written, from: .entities)
             return converter.slackLink(literal("text"), to: address, isInCode: isInCode)
         }
     }
