@@ -25,7 +25,8 @@ final class Collector {
         fileprivate var isInOrder = false
         /// An author is an index into the collector's `people`.
         fileprivate var places: [(atMs: UInt64, bytes: Range<UInt64>, author: Int)] = []
-        fileprivate var keys: Set<UInt64> = []
+        /// The hash of each message's key, and that of what the message says.
+        fileprivate var keys: [UInt64: UInt64] = [:]
         /// Of each author's last message.
         fileprivate var authors: [String: Rank] = [:]
         fileprivate var reactors: Set<String> = []
@@ -46,7 +47,7 @@ final class Collector {
         }
 
         /// Whether a message with this key was added.
-        func has(_ key: String) -> Bool { keys.contains(Collector.hash(key)) }
+        func has(_ key: String) -> Bool { keys[Collector.hash(key)] != nil }
 
         fileprivate func rank(_ atMs: UInt64, _ bytes: Range<UInt64>) -> Rank {
             Rank(atMs: isInOrder ? 0 : atMs, start: bytes.lowerBound)
@@ -219,9 +220,9 @@ final class Collector {
         Roster.Position(rank: draft.rank(atMs, spool.end..<spool.end), atMs: atMs)
     }
 
-    /// Of messages with the same key, the first counts. One that consists only of missing files is
-    /// kept as their `fileNames` if replies, reactions or a pin need it. A name is nil if the
-    /// export does not have it.
+    /// Of messages with the same key, the first counts, and those that differ from it are reported.
+    /// One that consists only of missing files is kept as their `fileNames` if replies, reactions
+    /// or a pin need it. A name is nil if the export does not have it.
     func add(_ message: Message, to draft: Draft, fileNames: [String?] = []) throws {
         var message = message
         message.text = Markup.plainest(Markup.separatingMentions(message.text.trimmed))
@@ -231,11 +232,14 @@ final class Collector {
             if !message.text.isEmpty { draft.shells.append(try spool.append(message)) }
             return isExplained ? () : try omit(.empty)
         }
-        if !draft.has(message.key) { admit(message, at: try spool.append(message), to: draft) }
+        guard let first = draft.keys[Self.hash(message.key)] else {
+            return admit(message, at: try spool.append(message), to: draft)
+        }
+        if first != Self.hash(contentOf: message) { try omit(.takenKey) }
     }
 
     private func admit(_ message: Message, at bytes: Range<UInt64>, to draft: Draft) {
-        draft.keys.insert(Self.hash(message.key))
+        draft.keys[Self.hash(message.key)] = Self.hash(contentOf: message)
         if let target = message.replyTo { draft.answered.insert(Self.hash(target)) }
         for reaction in message.reactions { draft.reactors.formUnion(reaction.by) }
         draft.mentioned.formUnion(resolve(message.text).mentions.map(\.person))
@@ -308,6 +312,11 @@ final class Collector {
         if !whole.isDirect {
             let isPrivate = conversation.isDirect || conversation.isNotes
             seat(in: &whole, from: draft, listed: listed, isPrivate: isPrivate)
+        }
+        if draft.places.contains(where: { Moment.isInSeconds($0.atMs) }) {
+            whole.doubts.append(
+                "Some of its messages are dated 1970. The export seems to count seconds where "
+                    + "milliseconds belong: correct it before you import it.")
         }
         whole.key = prefix + whole.key
         whole.earlier = whole.earlier.map { earlier in
@@ -404,4 +413,9 @@ final class Collector {
     }
 
     private static func hash(_ key: String) -> UInt64 { Checksum.xxh3(Array(key.utf8)) }
+
+    private static func hash(contentOf message: Message) -> UInt64 {
+        let parts = [message.author, message.text] + message.files.map(\.name)
+        return hash(parts.joined(separator: "\0")) ^ message.atMs
+    }
 }

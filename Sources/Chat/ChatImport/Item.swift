@@ -172,6 +172,9 @@ package struct Omission: Equatable, Sendable {
 
     enum Reason: String {
         case missingFile = "file was not in the export"
+        case hiddenFile = "file that Slack hides because of the workspace's plan"
+        case deletedFile = "deleted file"
+        case takenKey = "message with the identifier of a different one"
         case poll
         case call
         case systemLine = "system line"

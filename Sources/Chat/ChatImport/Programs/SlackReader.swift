@@ -17,6 +17,10 @@ final class SlackReader {
         "channel_join": .arrival, "group_join": .arrival, "channel_leave": .departure,
         "group_leave": .departure,
     ]
+    /// By a file's `mode`. No tool can fetch these.
+    private static let withheld: [String?: Omission.Reason] = [
+        "hidden_by_limit": .hiddenFile, "tombstone": .deletedFile,
+    ]
     private static let dayPattern = Pattern(#"^\d{4}-\d\d-\d\d\.json$"#)
 
     /// The file of one day, and the folder of its workspace.
@@ -27,6 +31,8 @@ final class SlackReader {
 
     private let out: Collector
     private let folders: [String: [String]]
+    /// The paths of the fetched files, by their identifiers.
+    private let fetched: [String: String]
     private var channelNames: [String: String] = [:]
     private var listed: Set<String> = []
     /// The folders of a Grid's workspaces that lack some of its people.
@@ -35,6 +41,18 @@ final class SlackReader {
     init(_ out: Collector) {
         self.out = out
         folders = Dictionary(grouping: out.files.paths, by: \.folder)
+        fetched = Dictionary(
+            out.files.paths.compactMap { path in Self.fileID(at: path).map { ($0, path) } },
+            uniquingKeysWith: { min($0, $1) })
+    }
+
+    /// Slack's own export has only links. Tools that fetch the files write `__uploads/ID/NAME` or
+    /// `attachments/ID-NAME`, at the top or in any channel's folder, and may simplify the name.
+    private static func fileID(at path: String) -> String? {
+        let parents = path.folder.pathParts
+        if parents.dropLast().last == "__uploads" { return parents.last }
+        let parts = path.fileName.parts(separatedBy: "-")
+        return parents.last == "attachments" && parts.count > 1 ? parts[0].nonEmpty : nil
     }
 
     static func isDay(_ name: String) -> Bool { dayPattern.matches(name) }
@@ -232,14 +250,15 @@ final class SlackReader {
         return id.nonEmpty.map { out.person($0, name: botName, isActive: false) }
     }
 
-    /// Slack's own export has only links. Tools that fetch the files put each into a folder of its
-    /// own below `__uploads`, sometimes under a simpler name, or into the channel's `attachments`.
     private func attachment(_ file: JSON, of day: Day) throws -> [Attachment] {
         let (id, name) = (file["id"].text ?? "", file["name"].text ?? "")
-        let folder = day.root + "__uploads/\(id)/"
+        if fetched[id] == nil, let reason = Self.withheld[file["mode"].text] {
+            try out.omit(reason, name.nonEmpty ?? id)
+            return []
+        }
+        // The folder of an upload may hold other files too, so its own name comes first.
         return try out.attachment(
-            [folder + name, day.path.folder + "attachments/\(id)-\(name)"]
-                + (folders[folder] ?? []),
+            [day.root + "__uploads/\(id)/\(name)", fetched[id]].compactMap(\.self),
             name: file["name"].text, type: file["mimetype"].text,
             width: file["original_w"].integer, height: file["original_h"].integer)
     }

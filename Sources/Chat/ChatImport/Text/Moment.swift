@@ -8,6 +8,11 @@ enum Moment {
         return UInt64(count)
     }
 
+    /// Whether a time lies in 1970, but would lie between 2001 and 2200 if it counted seconds.
+    static func isInSeconds(_ atMs: UInt64) -> Bool {
+        (1_000_000_000..<7_258_118_400).contains(atMs)
+    }
+
     /// From `1712345678` or `1712345678.000200`.
     static func seconds(_ text: String?) -> UInt64? {
         guard let parts = text?.parts(separatedBy: "."), parts.count <= 2 else { return nil }
