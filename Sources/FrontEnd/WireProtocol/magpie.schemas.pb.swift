@@ -1196,7 +1196,8 @@ package enum WireSchema: String, Sendable {
             "id":{"type":"string"},\#
             "title":{"type":"string"},\#
             "memberCount":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
-            "joined":{"type":"boolean"}\#
+            "joined":{"type":"boolean"},\#
+            "description":{"type":"string"}\#
             }}
             """#
         case .groups:

@@ -67,7 +67,8 @@ extension ChatQueries {
         guard let head = try view.head(id), head.isOpen else { return nil }
         return GroupView(
             id: id, title: head.title, memberCount: head.memberCount,
-            hasJoined: try asker.map { try isMember($0, of: id) } ?? false)
+            hasJoined: try asker.map { try isMember($0, of: id) } ?? false,
+            description: try ConversationRules.groupProfile(view, id).description)
     }
 
     private func find<Kind, Item>(

@@ -86,12 +86,17 @@ package struct GroupView: Equatable, Sendable {
     package var memberCount: UInt64
     /// The reader is a member.
     package var hasJoined: Bool
+    package var description: String?
 
-    package init(id: ConversationID, title: String, memberCount: UInt64, hasJoined: Bool) {
+    package init(
+        id: ConversationID, title: String, memberCount: UInt64, hasJoined: Bool,
+        description: String? = nil
+    ) {
         self.id = id
         self.title = title
         self.memberCount = memberCount
         self.hasJoined = hasJoined
+        self.description = description
     }
 }
 

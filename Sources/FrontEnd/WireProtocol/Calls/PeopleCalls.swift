@@ -44,10 +44,12 @@ package enum PeopleCalls {
     static let group = WireForm<GroupView, WireGroup> { view, wire, _ in
         (wire.id, wire.title) = (view.id.description, view.title)
         (wire.memberCount, wire.joined) = (view.memberCount, view.hasJoined)
+        if let text = view.description, !text.isEmpty { wire.description_p = text }
     } read: { wire in
         GroupView(
             id: try FieldReader.identifier(wire.id, "id"), title: wire.title,
-            memberCount: wire.memberCount, hasJoined: wire.joined)
+            memberCount: wire.memberCount, hasJoined: wire.joined,
+            description: wire.description_p.isEmpty ? nil : wire.description_p)
     }
 }
 

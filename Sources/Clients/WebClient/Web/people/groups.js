@@ -18,7 +18,12 @@ export const groupHead = (group, run) =>
   head(
     avatar({ id: group.id, displayName: titleOf(group) }),
     titleOf(group),
-    t("members", { count: group.memberCount || 0 }),
+    el(
+      "span",
+      {},
+      t("members", { count: group.memberCount || 0 }),
+      group.description && el("small", { dir: "auto" }, group.description),
+    ),
     run,
   );
 
