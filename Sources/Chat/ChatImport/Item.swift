@@ -34,6 +34,8 @@ package struct Conversation: Equatable, Sendable {
     package var isDirect = false
     /// Everybody but guests could join it there, and read it from its first message.
     package var isPublic: Bool = false
+    /// The other program added every new colleague to it.
+    package var isGeneral: Bool = false
     /// Keys of people. Everyone who wrote is among them, but for bots in a private chat.
     package var members: [String] = []
     /// Those of them who are gone: they left, were removed, or their account is closed.

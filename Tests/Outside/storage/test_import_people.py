@@ -226,3 +226,28 @@ def test_an_unknown_notice_may_be_an_arrival(node: Node, own_folder: Path, name:
     move.bring(whatsapp(own_folder, *(f"25/03/2024, 10:00 - {x}" for x in story), name=name))
     assert move.reads("Cem") == ["two", "three"]
     assert move.roles() == {"Mira": "owner", "Cem": "member"}
+
+
+def test_newcomers_join_the_general_channel(node: Node, operator: Caller, own_folder: Path) -> None:
+    """Only with `--open-public`, never guests, and not after the operator has said otherwise."""
+
+    def chosen() -> list[str]:
+        return [one["id"] for one in operator.get("/admin/settings").get("defaultGroups", [])]
+
+    Move(node).bring(company(own_folder / "closed", *fresh("a", "b", "c"), general="general"))
+    assert not chosen()
+    move, names = Move(node), fresh("mira", "bob", "agnes")
+    export = company(own_folder / "open", *names, general="general")
+    move.bring(export, "--open-public")
+    [general] = chosen()
+    try:
+        assert f"--remove-group {general}" in move.said
+        cleo, agnes = Member(node.site), move[names[2]]
+        assert by_title(cleo, 1) == {"general": general}
+        assert by_title(agnes, 1).keys() == {"customer"}
+        assert agnes.status("GET", f"/v1/conversations/{general}/entries") in (403, 404)
+        assert cleo.get(f"/v1/groups/{general}")["description"] == "All about general matters"
+    finally:
+        operator.change("PATCH", "/admin/settings", {"removeGroup": general})
+    move.bring(export, "--open-public")
+    assert not chosen()

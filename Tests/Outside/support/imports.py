@@ -45,15 +45,23 @@ def fresh(*names: str) -> list[str]:
     return [name + secrets.token_hex(3) for name in names]
 
 
-def company(folder: Path, mira: str, bob: str, agnes: str, *, is_guest: bool = True) -> Path:
-    """Slack: Mira and Bob are in `general`, and Mira and the guest Agnes in `customer`."""
+def company(
+    folder: Path, mira: str, bob: str, agnes: str, *, is_guest: bool = True, general: str = ""
+) -> Path:
+    """Slack: Mira and Bob are in `general`, and Mira and the guest Agnes in `customer`.
+
+    `general` names the channel that the export marks as the one for everybody.
+    """
     channels = {"general": [mira, bob], "customer": [mira, agnes]}
     users: list[Any] = [{"id": name, "name": name} for name in (mira, bob, agnes)]
     users[2]["is_ultra_restricted"] = is_guest
     files: dict[str, Any] = {"users.json": users, "channels.json": []}
     for title, members in channels.items():
         channel = {"id": title + mira, "name": title, "members": members, "creator": mira}
-        files["channels.json"].append(channel)
+        purpose = {"value": f"All about {title} matters"}
+        files["channels.json"].append(
+            channel | {"is_general": title == general, "purpose": purpose}
+        )
         files[f"{title}/2024-03-15.json"] = [
             {"ts": f"{exports.START + n}.0", "user": name, "text": title}
             for n, name in enumerate(members)

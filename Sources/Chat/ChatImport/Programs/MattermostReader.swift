@@ -60,6 +60,7 @@ final class MattermostReader {
         let colleagues = out.colleagues.intersection(teamMembers.values.joined())
         for (channel, title) in zip(all, titles) {
             channel.conversation.title = title
+            channel.conversation.isGeneral = teams.count <= 1 && channel.name == "town-square"
             if channel.isPublic { publish(channel, among: colleagues) }
             fillRoster(of: channel)
             try out.finish(channel.draft, as: channel.conversation)

@@ -169,6 +169,7 @@ final class SlackReader {
             },
             owner: info["creator"].text.map { out.person($0) })
         conversation.isNotes = conversation.isDirect && Set(conversation.members).count == 1
+        conversation.isGeneral = info["is_general"].isTrue
         // Nobody is listed in some archived channels. Any full member could read a public one.
         draft.roster.isListed =
             !conversation.members.isEmpty || list == "groups.json" && info["members"].exists

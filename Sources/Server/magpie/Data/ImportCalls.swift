@@ -21,6 +21,13 @@ extension OperatorAccess {
         return id
     }
 
+    /// Has new accounts join an open group.
+    func addDefaultGroup(_ group: ConversationID) throws {
+        _ = try patiently {
+            try exchange(SettingsCalls.updateSettings([.setDefaultGroup(group, true)]))
+        }
+    }
+
     /// Nil when the server has no such conversation.
     func traces(_ question: ImportTraces.Question) throws -> ImportTraces? {
         guard case .traces(let traces) = try ask(import: .traces(question)) else {

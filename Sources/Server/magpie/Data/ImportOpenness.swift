@@ -15,6 +15,9 @@ struct ImportOpenness {
 
     private let isWanted: Bool
     private let publicCount: Int
+    private let hasGeneral: Bool
+    /// What this run has done about the general channel.
+    private var remarks: [String] = []
     /// The public channels that this run has made groups of, and those that were here before.
     private var (foundedCount, foundCount) = (0, 0)
 
@@ -22,6 +25,7 @@ struct ImportOpenness {
     init(_ survey: ImportSurvey, isWanted: Bool) {
         self.isWanted = isWanted
         publicCount = survey.conversations.count { $0.source.isPublic }
+        hasGeneral = survey.conversations.contains { $0.source.isPublic && $0.source.isGeneral }
     }
 
     /// Whether the conversation becomes an open group, if it is new here.
@@ -30,7 +34,11 @@ struct ImportOpenness {
     /// What it becomes, for `--dry-run`.
     func kind(of source: Conversation) -> String {
         if source.isDirect { return "a private chat" }
-        if opens(source) { return "an open group, which everybody but guests can join and read" }
+        if opens(source) {
+            return source.isGeneral
+                ? "an open group, which every new account but a guest's joins"
+                : "an open group, which everybody but guests can join and read"
+        }
         return source.isPublic
             ? "a closed group, or an open one with --open-public" : "a closed group"
     }
@@ -54,6 +62,10 @@ struct ImportOpenness {
             "\(start) Those that are new here become open groups: everybody but guests can join "
                 + "them and read them from the first message, also the export's former members."
         ]
+        if hasGeneral {
+            lines.append(
+                "If the general channel is new here, new accounts but guests' will join it.")
+        }
         if try await server?.ask(SignInCalls.getRegistration()).needsInvitation == false {
             lines.append(
                 "Anyone who reaches this server can sign up, and so read them. To prevent that, "
@@ -62,10 +74,22 @@ struct ImportOpenness {
         return lines
     }
 
-    /// Counts a group that the import has reached.
-    mutating func note(_ source: Conversation, isNew: Bool) {
+    /// Counts a group that the import has reached, and has new accounts join the general channel.
+    /// A later import leaves that choice as the operator has it. Blocks.
+    mutating func note(
+        _ source: Conversation, as group: ConversationID, isNew: Bool, on server: OperatorAccess
+    ) throws {
         guard source.isPublic else { return }
         if isNew { foundedCount += 1 } else { foundCount += 1 }
+        guard isNew, opens(source), source.isGeneral else { return }
+        do {
+            try server.addDefaultGroup(group)
+            remarks.append(
+                "New accounts join \(source.title). To end that, run 'magpie admin settings "
+                    + "--remove-group \(group)'.")
+        } catch let error as ServiceError where error.code == .conflict {
+            remarks.append("New accounts do not join \(source.title): \(error.detail).")
+        }
     }
 
     /// What has become of the public channels.
@@ -80,6 +104,7 @@ struct ImportOpenness {
                 "Public channels that were here already: \(foundCount). An import opens no group "
                     + "that exists.")
         }
+        lines += remarks
         return lines + (foundCount > 0 || foundedCount > 0 && !isWanted ? [Self.remedy] : [])
     }
 }
