@@ -68,3 +68,24 @@ def test_a_guest_is_offered_nothing_that_is_refused(
     page.fill("#query", "customer")
     expect(page.locator("#hits")).to_contain_text("mira")
     expect(front(page).get_by_text("Open groups")).to_be_hidden()
+
+
+def test_a_newcomer_is_led_to_the_open_groups(
+    serve: Serve, tabs: Tabs, screens: Screens, own_folder: Path
+) -> None:
+    """Each says what it is for, and the hint goes once it has served."""
+    server = serve()
+    export = company(own_folder, "mira", "bob", "agnes", general="general")
+    magpie("import", export, "--open-public", "--yes", "--url", server.url, "--data", server.data)
+    page = tabs.sign_in(Member(server.sites[0]))
+    hint = page.get_by_role("button", name="Find groups to join")
+    expect(hint).to_be_visible()
+    expect(row(page, "general")).to_be_visible()
+    screens.look(page, "hint")
+    hint.click()
+    group = page.locator("#pages li", has_text="All about customer matters")
+    expect(group).to_be_visible()
+    screens.look(page, "open-groups")
+    group.get_by_role("button", name="Join", exact=True).click()
+    expect(row(page, "customer")).to_be_visible()
+    expect(page.locator("#list-groups")).to_be_hidden()

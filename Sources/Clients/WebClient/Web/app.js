@@ -283,6 +283,7 @@ class App {
     paintOffer(store, this.push, commands);
     paintBadge(store);
     commands.paintBlank();
+    commands.paintGroupsHint();
     store.screens?.paint(pane.current);
     pane.paint();
     commands.box?.paint();

@@ -16,6 +16,7 @@ export class Commands {
       onclick: () => attempt(() => this.begin()),
     });
     $("list-invite").onclick = () => attempt(() => this.invite());
+    $("list-groups").onclick = () => attempt(() => this.groups());
     $("requests").onclick = () => attempt(() => this.people());
     $("inbox").onclick = () => attempt(() => this.showInbox());
     $("search-open").onclick = () => this.find();
@@ -52,6 +53,9 @@ export class Commands {
   async invite() {
     (await withWords(() => import("./people/invitations.js"))).invite(this.store);
   }
+  async groups() {
+    (await withWords(() => import("./people/groups.js"))).showGroups(this.store);
+  }
   async people() {
     (await withWords(() => import("./people/friends.js"))).showPeople(this.store);
   }
@@ -71,6 +75,19 @@ export class Commands {
   }
   async keys() {
     (await withWords(() => import("./people/shortcuts.js"))).showShortcuts();
+  }
+
+  // A newcomer, who is in one group at most, is told if there are others to join.
+  async paintGroupsHint() {
+    const { store } = this;
+    if (!store.isListed || store.isConfined) return;
+    const count = [...store.conversations.values()].filter((c) => c.isGroup && !c.left).length;
+    if (count === this.groupCount) return;
+    this.groupCount = count;
+    const found =
+      count < 2 && (await store.api.get("v1/groups", { limit: 2 }).catch(ignoreExpected));
+    if (count === this.groupCount)
+      $("list-groups").hidden = !found?.groups?.some((group) => !group.joined);
   }
 
   // Where no conversation is open. Somebody who has none at all is shown how to begin. That

@@ -49,7 +49,7 @@ export function placesOf(commands) {
     isMember && {
       icon: "people",
       label: t("openGroups"),
-      run: async () => (await import("./groups.js")).showGroups(store),
+      run: () => commands.groups(),
     },
     hasKeyboard && { icon: "keys", label: t("keyboard"), key: "?", run: () => commands.keys() },
     operator && {
