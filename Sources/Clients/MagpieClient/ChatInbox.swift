@@ -18,6 +18,28 @@ public struct ChatInbox: Equatable, Sendable {
         public let threadMessages: [ChatMessage]
     }
 
+    /// One of the user's messages to which others have lately reacted.
+    public struct Reacted: Equatable, Sendable {
+        /// Somebody who has reacted.
+        public struct Reactor: Equatable, Sendable {
+            /// As UUID text.
+            public let user: String
+            /// In the order in which they chose them.
+            public let emoji: [String]
+        }
+
+        /// The message, with the counts of all its reactions.
+        public let message: ChatMessage
+        /// The last three who have reacted, the newest first. Blocked people are left out.
+        public let reactors: [Reactor]
+        /// How many reactions further people have added.
+        public let moreCount: UInt64
+        /// When the newest came, in milliseconds since 1970.
+        public let atMs: UInt64
+    }
+
+    /// At most 20, the one with the newest reaction first. Only the first part has them.
+    public let reacted: [Reacted]
     /// The conversation with the newest message comes first.
     public let items: [Item]
     /// Leads to the next part; nil at the end.
@@ -30,7 +52,8 @@ extension ChatClient {
     /// The conversations in which something waits for the user. `cursor` is an earlier part's;
     /// `limit` is 1…200.
     public func inbox(cursor: String? = nil, limit: Int = 50) async throws(ChatError) -> ChatInbox {
-        let list = try await ask(InboxCalls.listInbox(Listing(cursor: cursor, limit: limit), true))
+        let view = try await ask(InboxCalls.listInbox(Listing(cursor: cursor, limit: limit), true))
+        let list = view.list
         var items: [ChatInbox.Item] = []
         for item in list.items {
             let room = item.mentions.conversation
@@ -43,6 +66,25 @@ extension ChatClient {
                     hasMoreMentions: item.mentions.hasMoreAfter, threads: threads?.threads ?? [],
                     threadMessages: threads?.messages ?? []))
         }
-        return ChatInbox(items: items, cursor: list.cursor, isPartial: list.isPartial)
+        return ChatInbox(
+            reacted: try await opened(view.reacted), items: items, cursor: list.cursor,
+            isPartial: list.isPartial)
+    }
+
+    private func opened(_ views: [ReactedMessage]) async throws(ChatError) -> [ChatInbox.Reacted] {
+        var all: [ChatInbox.Reacted] = []
+        for view in views {
+            guard let reading = try await read([view.message]).first,
+                let message = ChatMessage(reading)
+            else { continue }
+            let reactors = view.reactors.map {
+                ChatInbox.Reacted.Reactor(user: $0.user.description, emoji: $0.emoji)
+            }
+            all.append(
+                ChatInbox.Reacted(
+                    message: message, reactors: reactors, moreCount: view.moreCount,
+                    atMs: view.atMs))
+        }
+        return all
     }
 }

@@ -50,6 +50,14 @@ struct PushPayload {
                 data: user + #","test":true"#)
             return
         }
+        if let message = push.reactedTo, let emoji = entry.body.addedReaction {
+            bytes = Self.json(
+                title: sender, body: "\(emoji) → \(summaries.line(of: message, false))",
+                bodyBytesMax: Self.shortBodyBytesMax,
+                navigate: "\(page)#\(entry.conversation)/\(message.seq)",
+                tag: "\(entry.conversation)/reaction", data: user + #","reaction":\#(entry.seq)"#)
+            return
+        }
         // A notification replaces the one with the same tag.
         let thread = entry.body.thread.flatMap { $0.isAlsoInConversation ? nil : "/\($0.root)" }
         let tag = "\(entry.conversation)\(thread ?? "")"

@@ -1884,11 +1884,45 @@ nonisolated struct WireInbox: Sendable {
   /// Items may be missing, because a shard is down.
   var partial: Bool = false
 
+  /// Only in the first part: the caller's 20 messages with the newest reactions, the newest first.
+  var reacted: [WireReactedMessage] = []
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _cursor: String? = nil
+}
+
+/// One of the caller's messages to which others have lately reacted.
+nonisolated struct WireReactedMessage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var entry: WireEntry {
+    get {_entry ?? WireEntry()}
+    set {_entry = newValue}
+  }
+  /// Returns true if `entry` has been explicitly set.
+  var hasEntry: Bool {self._entry != nil}
+  /// Clears the value of `entry`. Subsequent reads from it will return its default value.
+  mutating func clearEntry() {self._entry = nil}
+
+  /// The last three who have reacted, the newest first, without those whom the caller blocks.
+  var reactors: [WireReactor] = []
+
+  /// How many reactions further people have added.
+  var more: UInt64 = 0
+
+  /// When the first of `reactors` last added one.
+  var atMs: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _entry: WireEntry? = nil
 }
 
 nonisolated struct WireInboxItem: @unchecked Sendable {
@@ -4070,7 +4104,7 @@ nonisolated struct WirePushKey: Sendable {
   init() {}
 }
 
-/// In JSON, what a browser's PushSubscription gives, `page` and `onlyMentions`.
+/// In JSON, what a browser's PushSubscription gives, `page` and what the device wants.
 nonisolated struct WirePushSubscription: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -4100,6 +4134,9 @@ nonisolated struct WirePushSubscription: Sendable {
   var page: String = String()
 
   var onlyMentions: Bool = false
+
+  /// Reactions to the caller's messages in direct conversations are not pushed.
+  var noReactions: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -7393,7 +7430,7 @@ nonisolated extension WirePage: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireInbox: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Inbox"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}cursor\0\u{1}partial\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}cursor\0\u{1}partial\0\u{1}reacted\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7404,6 +7441,7 @@ nonisolated extension WireInbox: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.reacted) }()
       default: break
       }
     }
@@ -7423,6 +7461,9 @@ nonisolated extension WireInbox: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if self.partial != false {
       try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
     }
+    if !self.reacted.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reacted, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7430,6 +7471,56 @@ nonisolated extension WireInbox: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.items != rhs.items {return false}
     if lhs._cursor != rhs._cursor {return false}
     if lhs.partial != rhs.partial {return false}
+    if lhs.reacted != rhs.reacted {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireReactedMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ReactedMessage"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entry\0\u{1}reactors\0\u{1}more\0\u{3}at_ms\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._entry) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.reactors) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.more) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.atMs) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._entry {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.reactors.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reactors, fieldNumber: 2)
+    }
+    if self.more != 0 {
+      try visitor.visitSingularUInt64Field(value: self.more, fieldNumber: 3)
+    }
+    if self.atMs != 0 {
+      try visitor.visitSingularUInt64Field(value: self.atMs, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireReactedMessage, rhs: WireReactedMessage) -> Bool {
+    if lhs._entry != rhs._entry {return false}
+    if lhs.reactors != rhs.reactors {return false}
+    if lhs.more != rhs.more {return false}
+    if lhs.atMs != rhs.atMs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10951,7 +11042,7 @@ nonisolated extension WirePushKey: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PushSubscription"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}endpoint\0\u{3}expiration_time\0\u{1}keys\0\u{1}page\0\u{3}only_mentions\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}endpoint\0\u{3}expiration_time\0\u{1}keys\0\u{1}page\0\u{3}only_mentions\0\u{3}no_reactions\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10964,6 +11055,7 @@ nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularMessageField(value: &self._keys) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.page) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.onlyMentions) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.noReactions) }()
       default: break
       }
     }
@@ -10989,6 +11081,9 @@ nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf
     if self.onlyMentions != false {
       try visitor.visitSingularBoolField(value: self.onlyMentions, fieldNumber: 5)
     }
+    if self.noReactions != false {
+      try visitor.visitSingularBoolField(value: self.noReactions, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10998,6 +11093,7 @@ nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._keys != rhs._keys {return false}
     if lhs.page != rhs.page {return false}
     if lhs.onlyMentions != rhs.onlyMentions {return false}
+    if lhs.noReactions != rhs.noReactions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -38,6 +38,7 @@ package enum WireSchema: String, Sendable {
     case conversation = "Conversation"
     case page = "Page"
     case inbox = "Inbox"
+    case reactedMessage = "ReactedMessage"
     case inboxItem = "InboxItem"
     case results = "Results"
     case hit = "Hit"
@@ -483,7 +484,17 @@ package enum WireSchema: String, Sendable {
             {"type":"object","description":"A part of the conversations in which something waits for the caller, in the order of their list.","required":["items"],"properties":{\#
             "items":{"type":"array","items":{"$ref":"#/components/schemas/InboxItem"}},\#
             "cursor":{"type":"string"},\#
-            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."},\#
+            "reacted":{"type":"array","items":{"$ref":"#/components/schemas/ReactedMessage"},"description":"Only in the first part: the caller's 20 messages with the newest reactions, the newest first."}\#
+            }}
+            """#
+        case .reactedMessage:
+            #"""
+            {"type":"object","description":"One of the caller's messages to which others have lately reacted.","required":["reactors"],"properties":{\#
+            "entry":{"$ref":"#/components/schemas/Entry"},\#
+            "reactors":{"type":"array","items":{"$ref":"#/components/schemas/Reactor"},"description":"The last three who have reacted, the newest first, without those whom the caller blocks."},\#
+            "more":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"How many reactions further people have added."},\#
+            "atMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"When the first of `reactors` last added one."}\#
             }}
             """#
         case .inboxItem:
@@ -1035,12 +1046,13 @@ package enum WireSchema: String, Sendable {
             """#
         case .pushSubscription:
             #"""
-            {"type":"object","description":"In JSON, what a browser's PushSubscription gives, `page` and `onlyMentions`.","properties":{\#
+            {"type":"object","description":"In JSON, what a browser's PushSubscription gives, `page` and what the device wants.","properties":{\#
             "endpoint":{"type":"string"},\#
             "expirationTime":{"type":"number","format":"double","description":"Milliseconds since 1970; a double, as browsers have it."},\#
             "keys":{"$ref":"#/components/schemas/PushSubscriptionKeys"},\#
             "page":{"type":"string"},\#
-            "onlyMentions":{"type":"boolean"}\#
+            "onlyMentions":{"type":"boolean"},\#
+            "noReactions":{"type":"boolean","description":"Reactions to the caller's messages in direct conversations are not pushed."}\#
             }}
             """#
         case .pushSubscriptionKeys:
@@ -1370,6 +1382,10 @@ extension WirePage: WireList {
 
 extension WireInbox: WireList {
     var omittedList: String? { items.isEmpty ? "items" : nil }
+}
+
+extension WireReactedMessage: WireList {
+    var omittedList: String? { reactors.isEmpty ? "reactors" : nil }
 }
 
 extension WireResults: WireList {

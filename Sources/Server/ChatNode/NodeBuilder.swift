@@ -222,7 +222,7 @@ final class NodeBuilder {
     private var features: [any Feature] {
         [
             registrations, signIns, profiles, accountAdmin, invitations, conversations, searches,
-            live, backups, Inboxes(shards: shards),
+            live, backups, Inboxes(shards: shards, names: names),
             SecondFactors(
                 shards: shards, passwords: passwords, admin: accountAdmin, random: random),
             People(invitations: invitations, names: names, quotas: quotas),

@@ -79,8 +79,10 @@ import Testing
     }
 
     @discardableResult
-    private func write(_ change: MessageChange, in group: ConversationID) throws -> EntrySequence {
-        let author = Author(user: users[0], cid: Make.cid(nowMs))
+    private func write(_ change: MessageChange, by user: UserID? = nil, in group: ConversationID)
+        throws -> EntrySequence
+    {
+        let author = Author(user: user ?? users[0], cid: Make.cid(nowMs))
         try run(.message(in: group, peer: nil, by: author, change))
         return try all.view.head(group)?.seq ?? 0
     }
@@ -172,6 +174,23 @@ import Testing
             let changes = try ask { try $0.feeds.changes(for: user, since: since) }
             #expect(try changes == all.feeds.changes(for: user, since: since))
         }
+    }
+
+    @Test("Reactions in the inbox are the same in few round trips, and partial without a shard")
+    func reactions() throws {
+        for group in groups {
+            let seq = try write(.send(MessageContent(text: "x")), in: group)
+            let reaction = MessageChange.annotate(seq, .reaction("👍", isRemoved: false))
+            try write(reaction, by: users[1], in: group)
+        }
+        let list = try ask { try $0.inbox.reactions(to: self.users[0], Make.names) }
+        #expect(try list == all.inbox.reactions(to: users[0], Make.names))
+        #expect(list.items.count == ReactedMessage.countMax && (1...10).contains(roundTrips))
+
+        down = [4]
+        let rest = try ask { try $0.inbox.reactions(to: self.users[0], Make.names) }
+        #expect(rest.isPartial)
+        #expect(rest.items.allSatisfy { map.shard(of: $0.message.conversation.slot) != 4 })
     }
 
     @Test("The inbox is the same in few round trips, and partial without a shard")

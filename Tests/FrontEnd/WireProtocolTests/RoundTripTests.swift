@@ -116,7 +116,13 @@ struct RoundTripTests {
         let items = [WireSamples.page, nil].map {
             InboxItem(mentions: WireSamples.page, threads: $0)
         }
-        let inbox = ListView(items: items, cursor: "next", isPartial: true)
+        let reacted = WireSamples.page.entries.map {
+            ReactedMessage(
+                message: $0, reactors: [ReactorView(user: $0.from, emoji: ["👍"])], moreCount: 2,
+                atMs: 9)
+        }
+        let inbox = InboxView(
+            list: ListView(items: items, cursor: "next", isPartial: true), reacted: reacted)
         #expect(try InboxCalls.listInbox.answered(inbox, encoding) == inbox)
         for results in [WireSamples.results, WireSamples.noResults] {
             #expect(try PageCalls.searchMessages.answered(results, encoding) == results)

@@ -142,6 +142,10 @@ import Testing
         }
     }
 
+    private var reacted: ReactedRow {
+        ReactedRow(notes: [ReactedRow.Note(target: 7, user: user, seq: 9, atMs: ms)])
+    }
+
     private func sample(_ kind: ChatRowKind) -> Row {
         switch kind {
         case .entry: (KeySchema.entry(group, 7), EntryCodec.encode(entry))
@@ -157,6 +161,7 @@ import Testing
                 KeySchema.ownReactions(group, by: user, to: 7),
                 OwnReactionsRow(emoji: [text]).encoded()
             )
+        case .reacted: (KeySchema.reacted(group, user), reacted.encoded())
         case .pin: (KeySchema.pin(group, 7), [])
         case .relation: (KeySchema.relation(group), relation.encoded())
         case .ownSettings: (KeySchema.ownSettings(group, user), settings.encoded())

@@ -84,13 +84,14 @@ extension Applier {
             // Nobody has it to read any more.
             rows.put(.conversations, KeySchema.erased(conversation, target), entry.from)
         }
-        try eraseReactions(conversation, to: target)
+        try eraseReactions(to: entry)
         let pin = KeySchema.pin(conversation, target)
         if try rows.get(.conversations, pin) != nil { rows.delete(.conversations, pin) }
         if isHistory { rows.delete(.conversations, history) }
     }
 
-    private func eraseReactions(_ conversation: ConversationID, to target: EntrySequence) throws {
+    private func eraseReactions(to message: Entry) throws {
+        let (conversation, target) = (message.conversation, message.seq)
         let counted = KeySchema.reactions(conversation, to: target)
         guard try rows.get(.conversations, counted) != nil else { return }
         let prefix = KeySchema.ownReactions(conversation, to: target)
@@ -100,6 +101,7 @@ extension Applier {
             return true
         }
         for key in keys { rows.delete(.conversations, key) }
+        try forgetReactions(to: message)
     }
 
     /// Takes what a message has said so far out of the rows beside its own: out of its edit

@@ -263,9 +263,10 @@ extension Applier {
         if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
             throw refusal
         }
+        var reactedTo: Entry?
         switch annotation {
         case .reaction(let emoji, let isRemoved):
-            _ = try targetMessage(conversation, target, head, member)
+            reactedTo = try targetMessage(conversation, target, head, member).0.entry
             try react(
                 conversation, by: author.user, to: target, emoji, isRemoved: isRemoved,
                 at: head.seq + 1)
@@ -277,6 +278,7 @@ extension Applier {
         let entry = append(
             .annotation(target: target, annotation), from: author.user, cid: author.cid,
             to: conversation, &head, hears: try audience(conversation))
+        if let reactedTo { try noteReaction(entry, to: reactedTo) }
         try startIndexes(of: conversation, at: entry.seq)
         noteChange(conversation, &head)
         return entry

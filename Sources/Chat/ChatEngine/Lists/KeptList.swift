@@ -24,6 +24,14 @@ struct KeptList: Sendable {
         /// If above 0, the user reads all entries from this one on, and none is encrypted.
         private(set) var floor: UInt32 = 0
         var atMs: Milliseconds = 0
+        /// An optional would take 8 bytes more.
+        private var reactedMs = Milliseconds.max
+
+        /// When somebody last reacted to the user's messages, or 0; nil until the inbox asks.
+        var reactedAtMs: Milliseconds? {
+            get { reactedMs == .max ? nil : reactedMs }
+            set { reactedMs = newValue ?? .max }
+        }
 
         init(_ conversation: ConversationID, _ row: ListRow) {
             (self.conversation, self.row) = (conversation, row)
@@ -37,9 +45,13 @@ struct KeptList: Sendable {
             floor = UInt32(exactly: first.lowerBound) ?? 0
         }
 
-        mutating func forget() { (standing, isInInbox, floor) = (.unknown, nil, 0) }
+        mutating func forget() {
+            (standing, isInInbox, floor, reactedAtMs) = (.unknown, nil, 0, nil)
+        }
 
-        var knowsAnything: Bool { standing != .unknown || isInInbox != nil || floor > 0 }
+        var knowsAnything: Bool {
+            standing != .unknown || isInInbox != nil || floor > 0 || reactedAtMs != nil
+        }
     }
 
     /// The conversations of one data shard, ascending, and the shard's stamp in the snapshot.
@@ -74,6 +86,7 @@ struct KeptList: Sendable {
                 guard let item = known.first, item.conversation == conversation else { continue }
                 (items[index].standing, items[index].atMs) = (item.standing, item.atMs)
                 items[index].isInInbox = item.isInInbox
+                items[index].reactedAtMs = item.reactedAtMs
                 items[index].isDirect = item.isDirect
             }
         }

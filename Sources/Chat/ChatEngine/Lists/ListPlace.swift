@@ -6,7 +6,7 @@ struct ListPlace: Comparable, PortableRecord {
     var atMs: Milliseconds
     var conversation: ConversationID
 
-    private init(atMs: Milliseconds, conversation: ConversationID) {
+    init(atMs: Milliseconds, conversation: ConversationID) {
         (self.atMs, self.conversation) = (atMs, conversation)
     }
 

@@ -36,6 +36,10 @@ extension OwnSettings {
     var level: UInt8 { unreadFrom != nil ? 4 : isSorting ? 3 : 2 }
 }
 
+extension PushSubscription {
+    var level: UInt8 { wantsNoReactions ? 5 : 2 }
+}
+
 extension ClusterMap {
     var level: UInt8 { hasJoins ? 4 : layout == nil ? 1 : 3 }
 }

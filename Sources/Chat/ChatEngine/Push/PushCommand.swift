@@ -23,7 +23,7 @@ package enum PushCommand: Equatable, Sendable {
         switch self {
         case .subscribe(let user, let device, let subscription):
             visitor.fields(kind: 1, user, device, subscription)
-            try visitor.rule(in: .of(user), since: 2, .addition) {
+            try visitor.rule(in: .of(user), since: subscription.level, .addition) {
                 try PushRules($0).subscribe(user, device, subscription)
             }
         case .unsubscribe(let user, let device, let endpoint):

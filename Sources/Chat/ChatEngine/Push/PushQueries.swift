@@ -13,6 +13,8 @@ package struct RecentMessages: Equatable, Sendable {
 
 /// Why a message may be pushed to a user, from the weakest reason to the strongest.
 private enum Claim: Comparable {
+    /// It is a reaction to their message in a direct conversation.
+    case reaction
     /// The conversation itself shows it.
     case chatter
     /// It is a reply in a thread that they follow.
@@ -100,6 +102,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
         try visitNews(of: conversation, head, first...seqs.upperBound, sinceMs: sinceMs) { news in
             guard let (entry, claim) = try message(in: news, for: user, head, unread),
                 claim > .chatter || !needsMention, found.map({ claim > $0.claim }) ?? true,
+                claim != .reaction || !subscription.wantsNoReactions,
                 try unread.isAhead(entry.seq, in: entry.body.thread)
             else { return true }
             let sender = entry.from
@@ -119,6 +122,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
                 entry, sender: sender ?? "", group: head.title, isFromProgram: author?.isBot == true
             ))
         push.isMention = claim == .mention
+        if claim == .reaction { push.reactedTo = try reactedMessage(entry) }
         return push
     }
 
@@ -148,8 +152,17 @@ package struct PushQueries<View: RowView>: FeatureQueries {
             }
             let message = try view.existingEntry(conversation, target).entry
             return (try chat.times(of: conversation, head).shown(message), .mention)
-        default: return nil
+        default: return try reactedMessage(entry)?.from == user ? (entry, .reaction) : nil
         }
+    }
+
+    /// The message to which an entry adds a reaction; nil once that is removed or erased with it.
+    private func reactedMessage(_ entry: Entry) throws -> Entry? {
+        guard let emoji = entry.body.addedReaction, let seq = entry.body.target else { return nil }
+        let key = KeySchema.ownReactions(entry.conversation, by: entry.from, to: seq)
+        let own = try view.row(.conversations, key, OwnReactionsRow.self)
+        guard own?.emoji.contains(emoji) == true else { return nil }
+        return try view.existingEntry(entry.conversation, seq).entry
     }
 
     /// Looks at up to `limit` conversations of some slots, from `key` on (nil: from the first), for
@@ -193,7 +206,8 @@ package struct PushQueries<View: RowView>: FeatureQueries {
         return recent
     }
 
-    /// Visits edits, and messages that are not erased, from the newest back to a time.
+    /// Visits edits, messages that are not erased, and the reactions of a direct conversation,
+    /// from the newest back to a time.
     private func visitNews(
         of conversation: ConversationID, _ head: HeadRow, _ seqs: ClosedRange<EntrySequence>,
         sinceMs: Milliseconds, _ body: (Entry) throws -> Bool
@@ -205,6 +219,8 @@ package struct PushQueries<View: RowView>: FeatureQueries {
             switch entry.body {
             case .message(let message) where message.isErased: continue
             case .message, .edit: guard try body(entry) else { return }
+            case .annotation where head.kind == .direct && entry.body.addedReaction != nil:
+                guard try body(entry) else { return }
             default: continue
             }
         }

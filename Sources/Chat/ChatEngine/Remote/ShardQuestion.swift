@@ -4,7 +4,7 @@ import ChatModel
 /// The number by which a source knows a ``ShardQuestion``.
 package enum QuestionKind: UInt8, PortableCase {
     case changes = 1
-    case list, company, shown, searchTerms, search, suggestion, inbox
+    case list, company, shown, searchTerms, search, suggestion, inbox, reacted
 
     /// Whether the search answers it.
     package var isOfSearch: Bool { [.searchTerms, .search, .suggestion].contains(self) }
@@ -67,6 +67,7 @@ extension ChatQueries {
         case .company: try CompanyQuestion(unpacking: bytes).answer(in: self).packed
         case .shown: try ShownQuestion(unpacking: bytes).answer(in: self).packed
         case .inbox: try InboxQuestion(unpacking: bytes).answer(in: self).packed
+        case .reacted: try ReactedQuestion(unpacking: bytes).answer(in: self).packed
         case .searchTerms, .search, .suggestion:
             throw ServiceError(.internal, "the rows cannot search")
         }

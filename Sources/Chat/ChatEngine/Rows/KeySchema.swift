@@ -98,6 +98,11 @@ package enum KeySchema {
         key(key(conversation, .ownReactions), then: seq) + (user?.bytes ?? [])
     }
 
+    /// Who has lately reacted to a member's messages.
+    static func reacted(_ conversation: ConversationID, _ author: UserID) -> [UInt8] {
+        key(conversation, .reacted, author)
+    }
+
     /// That a message is pinned.
     static func pin(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
         key(pins(conversation), then: seq)

@@ -261,6 +261,11 @@ extension EntryBody {
         if case .message(let message) = self { message.content.thread } else { nil }
     }
 
+    /// The emoji of a reaction that it adds.
+    package var addedReaction: String? {
+        if case .annotation(_, .reaction(let emoji, isRemoved: false)) = self { emoji } else { nil }
+    }
+
     /// Whether it is a reply that only its thread shows.
     package var isHiddenReply: Bool {
         if case .message(let message) = self { message.content.isHiddenReply } else { false }

@@ -18,6 +18,8 @@ extension ShardLevel {
     package var boundsMarks: Bool { isNewest }
     /// Long conversations index their notices, and tally the messages that are unread for nobody.
     package var indexesHistory: Bool { isNewest }
+    /// A reaction is noted for the inbox of the message's author.
+    package var notesReactions: Bool { isNewest }
     /// The meta shard keeps the settings of each node.
     package var sharesSettings: Bool { isNewest }
     /// A node answers roll calls.

@@ -18,6 +18,8 @@ package struct Push: Equatable, Sendable {
     package var content: Content
     /// The message names or answers the user.
     package var isMention: Bool = false
+    /// The user's own message, if the entry of the content is a reaction to it.
+    package var reactedTo: Entry?
 
     package init(user: UserID, subscription: PushSubscription, content: Content) {
         self.user = user

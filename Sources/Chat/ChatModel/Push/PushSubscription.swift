@@ -19,6 +19,8 @@ package struct PushSubscription: Equatable, PortableRecord {
     package var expiresAtMs: Milliseconds?
     /// Whether a group's messages are pushed only if they mention the user.
     package var wantsOnlyMentions = false
+    /// Whether reactions to the user's messages in direct conversations are left out.
+    package var wantsNoReactions = false
     /// Which of the cluster's keys proved the device. The next key signs everybody out without
     /// touching their rows, and must end their pushes too.
     package var keyNumber: UInt64 = 0
@@ -43,7 +45,13 @@ package struct PushSubscription: Equatable, PortableRecord {
         try coder.field("page", &page, shown: \.asText)
         try coder.field("expiresAtMs", &expiresAtMs, shown: \.?.asTime)
         try coder.field(&keyNumber)
-        try coder.field("wantsOnlyMentions", &wantsOnlyMentions)
-        coder.show(["keyNumber": keyNumber])
+        var flags: UInt64 = (wantsOnlyMentions ? 1 : 0) | (wantsNoReactions ? 2 : 0)
+        try coder.field(&flags)
+        try coder.require(flags < 4, "flags of a subscription")
+        (wantsOnlyMentions, wantsNoReactions) = (flags & 1 != 0, flags & 2 != 0)
+        coder.show([
+            "wantsOnlyMentions": wantsOnlyMentions, "wantsNoReactions": wantsNoReactions,
+            "keyNumber": keyNumber,
+        ])
     }
 }

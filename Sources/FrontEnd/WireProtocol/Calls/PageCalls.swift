@@ -42,11 +42,13 @@ package enum PageCalls {
     >(
         .get, "/v1/conversations/:conversation/entries/:seq/reactions", .user, id: "listReactions",
         takes: .all(InPath.conversation, InPath.seq, InQuery.paging),
-        gives: .list(
-            \WireReactors.reactors,
-            of: WireForm { view, wire, _ in
-                (wire.user, wire.emoji) = (view.user.description, view.emoji)
-            }))
+        gives: .list(\WireReactors.reactors, of: reactor))
+
+    static let reactor: WireForm<ReactorView, WireReactor> = WireForm { view, wire, _ in
+        (wire.user, wire.emoji) = (view.user.description, view.emoji)
+    } read: { wire in
+        ReactorView(user: try FieldReader.identifier(wire.user, "user"), emoji: wire.emoji)
+    }
 
     package static let searchMessages = Endpoint<SearchQuery, SearchView>(
         .get, "/v1/search", .user, id: "searchMessages",

@@ -34,6 +34,7 @@ package enum PushCalls {
             publicKey: [UInt8](wire.keys.p256Dh), secret: [UInt8](wire.keys.auth),
             page: wire.page.isEmpty ? request.baseURL + "/" : wire.page)
         subscription.wantsOnlyMentions = wire.onlyMentions
+        subscription.wantsNoReactions = wire.noReactions
         if wire.hasExpirationTime {
             guard let ms = Milliseconds(exactly: wire.expirationTime.rounded()) else {
                 throw ServiceError.invalid("expirationTime", "is not a time")
@@ -46,5 +47,6 @@ package enum PushCalls {
         wire.keys.p256Dh = Data(subscription.publicKey)
         wire.keys.auth = Data(subscription.secret)
         wire.onlyMentions = subscription.wantsOnlyMentions
+        wire.noReactions = subscription.wantsNoReactions
     }
 }

@@ -1,19 +1,20 @@
-import ChatEngine
+package import ChatEngine
 import ChatModel
 package import NodeCore
 import Routing
 import Session
 import WireProtocol
 
-/// The mentions and threads that wait for a user, across their conversations.
+/// The mentions, threads and reactions that wait for a user, across their conversations.
 package final class Inboxes: Feature {
     private let shards: Shards
+    private let names: Names
 
-    package init(shards: Shards) { self.shards = shards }
+    package init(shards: Shards, names: Names) { (self.shards, self.names) = (shards, names) }
 
     /// Handles the one call.
     package func addRoutes(to routes: inout FeatureRoutes) {
-        routes.read(InboxCalls.listInbox) { [shards] call, queries in
+        routes.read(InboxCalls.listInbox) { [shards, names] call, queries in
             guard queries.view.remote == nil || shards.level.answersInboxQuestions else {
                 throw ServiceError.olderNodes
             }
@@ -25,7 +26,10 @@ package final class Inboxes: Feature {
                     mentions: $0.mentions.cut(toBytes: bytesMax, anchor: .after(0)),
                     threads: $0.threads?.cut(toBytes: bytesMax, anchor: .newest))
             }
-            return list
+            guard listing.cursor == nil else { return InboxView(list: list) }
+            let reacted = try queries.inbox.reactions(to: call.user, names)
+            if reacted.isPartial { list.isPartial = true }
+            return InboxView(list: list, reacted: reacted.items)
         }
     }
 }

@@ -91,7 +91,7 @@ package final class PushBacklog: Sendable {
             for event in events {
                 switch event {
                 case .entry(let entry, let audience):
-                    guard entry.mayBePushed else { continue }
+                    guard entry.mayBePushed(to: audience) else { continue }
                     add(entry, for: audience, at: index, to: &shard, nowMs: nowMs)
                     hasMessage = true
                 case .pushCursor(let cursor):
@@ -220,9 +220,11 @@ extension ClosedRange {
 }
 
 extension ChatModel.Entry {
-    /// Whether it is a message, or an edit that may have added a mention.
-    fileprivate var mayBePushed: Bool {
+    /// Whether it is a message, an edit that may have added a mention, or a reaction in what may be
+    /// a direct conversation.
+    fileprivate func mayBePushed(to audience: Audience) -> Bool {
         if isMessage { return true }
+        if body.addedReaction != nil { return audience.members.count == 2 }
         guard case .edit(_, let content) = body else { return false }
         return !content.mentions.isEmpty
     }

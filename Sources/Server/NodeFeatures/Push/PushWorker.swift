@@ -215,8 +215,9 @@ final class PushWorker: @unchecked Sendable {
         guard let remote = queries.view.remote, remote.byteCount > 0,
             case .message(let entry, _, _, _)? = push?.content
         else { return push }
+        let seq = (push?.reactedTo ?? entry).seq
         let isCurrent = shards.attempt { now in
-            try now.search.entry(id, entry.seq) == queries.search.entry(id, entry.seq)
+            try now.search.entry(id, seq) == queries.search.entry(id, seq)
                 && now.push.subscription(user, device, nowMs: nowMs) == push?.subscription
         }
         guard try isCurrent.get() else { throw ServiceError(.unavailable, "the push is outdated") }

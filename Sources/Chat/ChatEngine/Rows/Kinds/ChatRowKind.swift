@@ -46,6 +46,7 @@ enum ChatRowKind: UInt16, CaseIterable {
     case notice = 0x0222
     case tally = 0x0223
     case shownTally = 0x0224
+    case reacted = 0x0225
 
     case profile = 0x0300
     case credential = 0x0301
@@ -170,6 +171,8 @@ enum ChatRowKind: UInt16, CaseIterable {
             define(
                 "shown tally", .conversation, [.number("size"), .number("after seq")],
                 .row(ShownTally.self), .older)
+        case .reacted:
+            define("reacted", .conversation, [.id("author")], .row(ReactedRow.self), .older)
         case .profile: define("profile", .user, [], .row(ProfileRow.self), .newer(.profile))
         case .credential:
             define("credential", .user, [], .secret("passwordHash"), .newer(.password))
