@@ -112,9 +112,11 @@ function shelve({ user, entry }, title) {
 }
 
 // What a notification is about. The server's tag is CONVERSATION, or CONVERSATION/ROOT for a reply
-// that stands only in its thread. A long message does not fit into a push.
-function subjectOf(tag, { user, entry, mention }) {
+// that stands only in its thread. A long message does not fit into a push. `reaction` is the seq of
+// a reaction to the message.
+function subjectOf(tag, { user, entry, mention, reaction }) {
   const [conversation, root] = tag.split("/");
+  if (reaction) return { conversation, reaction };
   const { mentions = [], replyToUser, thread = root } = entry?.message ?? {};
   const isCall = Boolean(mention) || [replyToUser, ...mentions].includes(user);
   return { conversation, thread: Number(thread ?? 0), isHidden: Boolean(root), isCall };
@@ -130,7 +132,9 @@ async function takePush({ title, body, tag: place, navigate, data }) {
   const decrypted = await self.decryptedBody?.({ body, tag: conversation, data });
   const standing = await registration.getNotifications();
   const tag = subject.isCall ? `${place}/call` : place;
-  const told = standing.find((one) => one.tag === tag && one.data?.seq >= seq);
+  const told = standing.find(
+    (one) => one.tag === tag && (one.data?.reaction ?? one.data?.seq) >= (data.reaction ?? seq),
+  );
   const shown = registration.showNotification(title, {
     body: decrypted ?? (told && body.endsWith("🔒") ? told.body : body),
     tag,

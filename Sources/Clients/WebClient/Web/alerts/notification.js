@@ -1,4 +1,5 @@
 // A notification and its sound.
+import { targetOf } from "../data/entry.js";
 import { markExpected } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
 import { taggedName } from "../data/users.js";
@@ -14,9 +15,25 @@ const isVouchedFor = ({ encryption }, entry) =>
   !entry.message.encrypted ||
   (entry.message.state === "open" && !encryption.marksOf(entry).includes("otherKeys"));
 
+const lineOf = (store, entry) =>
+  isVouchedFor(store, entry) ? messageLine(store, entry.message, store.user(entry.from)) : "🔒";
+
+// Shows nothing unless the message is the user's own, in a direct conversation.
+export async function showReaction(store, c, entry) {
+  const seq = targetOf(entry);
+  const own = c.peer && (c.history.find(seq) ?? (await c.history.fetch(seq)));
+  if (own?.from !== store.me.id || !own.message || own.message.erased) return undefined;
+  return show(
+    taggedName(store.user(entry.from)),
+    `${entry.reaction.emoji} → ${lineOf(store, own)}`,
+    { conversation: c.id, seq, reaction: entry.seq },
+    sound() || !preferences.sounds,
+  );
+}
+
 export function showMessage(store, c, entry) {
   const author = store.user(entry.from);
-  const text = isVouchedFor(store, entry) ? messageLine(store, entry.message, author) : "🔒";
+  const text = lineOf(store, entry);
   const hasSounded = sound();
   return show(
     c.peer ? taggedName(author) : store.titleOf(c),
@@ -28,14 +45,17 @@ export function showMessage(store, c, entry) {
 
 // It has the tag that worker.js gives a push for the same message, so one replaces the other.
 // Answers the notification unless the service worker has it.
-export async function show(title, body, { conversation, seq, thread, isHidden, isCall }, silent) {
+export async function show(title, body, subject, silent) {
+  const { conversation, seq, thread, isHidden, isCall, reaction } = subject;
   const options = {
     body,
     silent,
-    tag: [conversation, isHidden && thread, isCall && "call"].filter(Boolean).join("/"),
+    tag: [conversation, isHidden && thread, isCall && "call", reaction && "reaction"]
+      .filter(Boolean)
+      .join("/"),
     renotify: true,
     icon: "icon-192.png",
-    data: { seq, thread, isHidden, isCall, address: linkTo(conversation, seq) },
+    data: { seq, thread, isHidden, isCall, reaction, address: linkTo(conversation, seq) },
   };
   const registration = await navigator.serviceWorker?.getRegistration();
   if (registration?.active)

@@ -3,6 +3,7 @@
 //
 // A conversation and each of its threads have one notification, which the next replaces. What names
 // or answers the user has another, so that no chatter takes its place. worker.js does the same.
+import { entryOf, targetOf } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
 import { place } from "../parts/address.js";
@@ -23,6 +24,9 @@ export class Notifier {
   constructor(store) {
     Object.assign(this, { store, due: new Map() });
     store.addEventListener("news", ({ detail }) => this.take(detail).catch(ignoreExpected));
+    store.link.addEventListener("frame", ({ detail: { entry } }) => {
+      if (entry?.reaction) this.takeReaction(entryOf(entry)).catch(ignoreExpected);
+    });
     store.addEventListener("erased", ({ detail }) =>
       closeNotifications(({ tag, data }) =>
         detail({ conversation: conversationOf(tag), seq: data?.seq }),
@@ -41,12 +45,24 @@ export class Notifier {
     const c = store.at(entry.conversation);
     if (entry.thread && !store.callsMe(entry))
       await c.threads.learn(entry.thread).catch(ignoreExpected);
-    this.announce(entry).catch(ignoreExpected);
+    if (!entry.reaction) this.announce(entry).catch(ignoreExpected);
     if (!store.link.isHolder || !mayNotify() || !this.isWanted(entry)) return;
     if (!this.due.size) setTimeout(() => this.notify().catch(ignoreExpected), GATHER_MS);
-    const key = `${c.id} ${entry.isHidden ? entry.thread : 0}`;
+    const key = `${c.id} ${entry.reaction ? "reaction" : entry.isHidden ? entry.thread : 0}`;
     const earlier = this.due.get(key);
     if (!earlier || store.callsMe(entry) || !store.callsMe(earlier)) this.due.set(key, entry);
+  }
+
+  // Only those in direct conversations notify. One that is taken back takes its notification along.
+  async takeReaction(entry) {
+    const { conversation, from, reaction } = entry;
+    if (from === this.store.me.id || this.store.at(conversation).isGroup) return;
+    if (!reaction.remove) return preferences.noReactions || this.take(entry);
+    const [key, seq] = [`${conversation} reaction`, targetOf(entry)];
+    if (this.due.has(key) && targetOf(this.due.get(key)) === seq) this.due.delete(key);
+    await closeNotifications(
+      ({ tag, data }) => tag === `${conversation}/reaction` && data.seq === seq,
+    );
   }
 
   // A sum tells whether any mark has moved.
@@ -61,8 +77,9 @@ export class Notifier {
   // The answer about a thread changes the store, which leads here again.
   isRead({ tag, data }) {
     const c = this.store.conversations.get(conversationOf(tag));
-    const { seq, thread, isHidden, isCall } = data ?? {};
+    const { seq, thread, isHidden, isCall, reaction } = data ?? {};
     if (!c?.kind || !seq) return false;
+    if (reaction) return c.read >= reaction;
     if (thread) c.threads.learnSoon(thread);
     const read = Math.max(isHidden ? 0 : c.read, thread ? c.threads.readIn(thread) : 0);
     const mayCount = isHidden ? c.threads.count : c.callsHere;
@@ -95,7 +112,7 @@ export class Notifier {
     const { store } = this;
     const entries = [...this.due.values()];
     this.due.clear();
-    const { showMessage } = await import("./notification.js");
+    const { showMessage, showReaction } = await import("./notification.js");
     await store.relations.loading;
     for (const entry of entries) {
       const c = await store.known(entry.conversation);
@@ -103,8 +120,10 @@ export class Notifier {
       const isInFront =
         isLookedAt() && isOpen && $(entry.isHidden ? "details" : "entries").offsetParent;
       await store.users.learnFrom([entry]);
-      if (isInFront || !c.awaits(entry) || !this.isWanted(entry)) continue;
-      const shown = await showMessage(store, c, entry).catch(ignoreExpected);
+      const isNew = entry.reaction ? entry.seq > c.read : c.awaits(entry);
+      if (isInFront || !isNew || !this.isWanted(entry)) continue;
+      const show = entry.reaction ? showReaction : showMessage;
+      const shown = await show(store, c, entry).catch(ignoreExpected);
       if (shown) plain.set(shown.tag, shown);
     }
   }

@@ -66,6 +66,10 @@ export function notificationsPage(store, push, again) {
           preferences.onlyMentions,
           (onlyMentions) => set({ onlyMentions }),
         ),
+      !why &&
+        switchRow(t("reactions"), t("reactionsNote"), !preferences.noReactions, (isOn) =>
+          set({ noReactions: !isOn }),
+        ),
       !why && testRow(store, push),
     );
   return [

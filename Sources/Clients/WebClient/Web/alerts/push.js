@@ -121,6 +121,7 @@ export class Push {
       ...subscription.toJSON(),
       page,
       onlyMentions: preferences.onlyMentions,
+      noReactions: preferences.noReactions,
     });
     return "on";
   }

@@ -10,6 +10,7 @@ export const preferences = {
   notifies: true,
   sounds: true,
   onlyMentions: false,
+  noReactions: false,
   folded: [], // The sections with these hashes are folded.
   wasAsked: false,
   offeredEncryption: [], // The list has offered the setup to the users with these ids.

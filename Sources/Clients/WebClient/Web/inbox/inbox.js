@@ -8,6 +8,7 @@ import { showPage } from "../parts/pages.js";
 import { MINUTE_MS } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { Mentioned } from "./mentioned.js";
+import { Reacted } from "./reacted.js";
 import { groupPart, morePart } from "./rows.js";
 import { Saved } from "./saved.js";
 import { styled } from "./style.js";
@@ -17,8 +18,9 @@ const WALK_MS = 15 * MINUTE_MS; // After so long without the inbox, it begins an
 export class Inbox {
   store;
   mentioned;
+  reacted;
   saved;
-  shown; // It is one of these two.
+  shown; // It is `mentioned` or `saved`.
   list = el("div", { class: "gathered" });
   note = el("p", { class: "note", role: "status" });
   foot = el("div", { class: "gathered" });
@@ -30,6 +32,8 @@ export class Inbox {
   constructor(store) {
     this.store = store;
     this.mentioned = new Mentioned(store);
+    this.reacted = new Reacted(store);
+    this.mentioned.onFirstPart = (asked) => this.reacted.load(asked);
     this.saved = new Saved(store);
     this.list.onclick = ({ target }) => {
       const hash = target.closest("a")?.hash;
@@ -71,6 +75,7 @@ export class Inbox {
     if (shown !== this.shown) this.list.replaceChildren();
     this.shown = shown;
     shown.renew();
+    this.reacted.outdate();
     this.store.changed();
   }
 
@@ -92,10 +97,11 @@ export class Inbox {
     };
     this.paintedMs = Date.now();
     shown.update();
-    arrange(
-      list,
-      [...shown.groups.values()].map((group) => groupPart(store, group, isSaved, extend(group))),
-    );
+    if (!isSaved) this.reacted.update();
+    arrange(list, [
+      ...[...shown.groups.values()].map((group) => groupPart(store, group, isSaved, extend(group))),
+      !isSaved && this.reacted.part,
+    ]);
     list.ariaBusy = String(shown.isLoading);
     this.paintFoot(isSaved);
     if (!focused.isConnected) this.focusAt(at);
@@ -104,7 +110,8 @@ export class Inbox {
 
   paintFoot(isSaved) {
     const { store, shown } = this;
-    const { problem, hasMore, isWhole, steps } = shown;
+    const { hasMore, isWhole, steps } = shown;
+    const problem = shown.problem || (!isSaved && this.reacted.problem);
     const isOnline = store.link.isReady;
     const empty = isSaved ? t("nothingSaved") : t("nothingForYou");
     const act = (run) => () => {
@@ -118,7 +125,7 @@ export class Inbox {
         : problem || (!isWhole || !store.isListed ? t("loading") : !this.list.firstChild && empty),
     );
     const more = shown.rest.length ? t("showMore") : t("showReadMentions");
-    const again = act(() => shown.renew());
+    const again = () => this.turnTo(shown);
     const showMore = act(() => shown.showMore());
     arrange(this.foot, [
       isOnline && problem && morePart("again", 0, t("tryAgain"), again),
@@ -141,7 +148,7 @@ export class Inbox {
       at < 0
         ? (stops.find((stop) => stop.matches(".unread")) ?? stops.find(isOnward))
         : (stops.slice(at + 1).find(isOnward) ?? stops[at]);
-    if (first || this.store.isListed) this.startsAfter = null;
+    if (first || (this.store.isListed && !this.reacted.isPending)) this.startsAfter = null;
     if (document.activeElement.matches("h2")) first?.focus();
   }
 

@@ -26,6 +26,7 @@ const withDone = (entries, unread = []) =>
 export class Mentioned extends Gathering {
   step = 40;
   next = {}; // After `steps` steps, the server's inbox goes on at `cursor`.
+  onFirstPart = () => {}; // It gets the promise of that part, which has more than mentions.
 
   has(c) {
     return c.calls + c.threads.count > 0;
@@ -82,7 +83,9 @@ export class Mentioned extends Gathering {
     const { store, step, steps, next } = this;
     const cursor = steps === next.steps + 1 ? next.cursor : undefined;
     const limit = cursor ? step : Math.min(PAGE, steps * step);
-    const answer = await store.api.get("v1/inbox", { cursor, limit }).catch(ignoreExpected);
+    const asked = store.api.get("v1/inbox", { cursor, limit });
+    if (!cursor) this.onFirstPart(asked);
+    const answer = await asked.catch(ignoreExpected);
     const items = answer?.items || [];
     this.next = { steps, cursor: answer?.cursor };
     const pages = items.flatMap(({ mentions, threads = {} }) => [mentions, threads]);

@@ -12,7 +12,7 @@ import { bounded, t } from "../parts/words.js";
 const isListed = ({ message }, isSaved) =>
   message && !message.erased && !(isSaved && /^(unlisted|unverified)$/.test(message.state));
 
-const lineOf = (store, { from, message }) =>
+export const lineOf = (store, { from, message }) =>
   (message.encrypted && store.screens?.placeholderOf(message)) ||
   messageLine(store, message, store.user(from));
 
@@ -51,7 +51,7 @@ function linkPart(store, entry, { href, note, isUnread, about, text = lineOf(sto
 }
 
 // A part whose children are parts too.
-const nested = (key, make, parts) => ({
+export const nested = (key, make, parts) => ({
   key,
   look: parts,
   make,
