@@ -41,14 +41,15 @@ extension ChatQueries {
 
     /// All accounts that are not deleted, for operators.
     package func accounts(_ listing: Listing) throws -> ListView<AccountView> {
-        try find(listing, all: .usernames, terms: .userTerms, accountView)
+        try find(listing, all: .usernames, terms: .userTerms, name: \.user.displayName, accountView)
     }
 
     /// The people whom a user finds: no guests, no closed accounts, nobody who blocks them.
     package func users(_ listing: Listing, asker: UserID, _ names: Names) throws -> ListView<
         UserView
     > {
-        try find(listing, all: .usernames, terms: .userTerms) { (user: UserID) in
+        try find(listing, all: .usernames, terms: .userTerms, name: \.displayName) {
+            (user: UserID) in
             let account = try account(user)
             guard account.status == .active, !account.isGuest,
                 try !relations.standing(of: asker, with: user, names).isBlocked
@@ -59,7 +60,9 @@ extension ChatQueries {
 
     /// The open groups.
     package func groups(_ listing: Listing, asker: UserID) throws -> ListView<GroupView> {
-        try find(listing, all: .groupTitles, terms: .groupTerms) { try group($0, asker: asker) }
+        try find(listing, all: .groupTitles, terms: .groupTerms, name: \.title) {
+            try group($0, asker: asker)
+        }
     }
 
     /// An open group; nil for every other conversation.
@@ -72,17 +75,27 @@ extension ChatQueries {
     }
 
     private func find<Kind, Item>(
-        _ listing: Listing, all: ShardTable, terms: ShardTable,
+        _ listing: Listing, all: ShardTable, terms: ShardTable, name: (Item) -> String,
         _ item: (Identifier<Kind>) throws -> Item?
     ) throws -> ListView<Item> {
         if listing.query.isEmpty {
             return try list(all, listing) { try item($0.id) }
         }
-        let prefix = NameTerms.whole(listing.query)
-        if prefix.isEmpty { return ListView(items: [], cursor: nil) }
+        let query = NameQuery(listing.query)
+        let parts = try collect(query.sure + query.shortened) { prefix -> ListView<Item>? in
+            let isSure = query.sure.contains(prefix)
+            return try list(terms, prefix: prefix, listing, isUnique: true) {
+                (row: TableRow<Kind>) -> Item? in
+                try item(row.id).flatMap { isSure || query.means(name($0)) ? $0 : nil }
+            }
+        }
         // A name can match by several terms, so a second part would repeat items of the first.
-        var found = try list(terms, prefix: prefix, listing, isUnique: true) { try item($0.id) }
-        found.cursor = nil
+        var found = ListView<Item>(items: [], cursor: nil, isPartial: parts.isPartial)
+        for part in parts.values {
+            let new = part.items.filter { !found.items.contains($0) }
+            found.items += new.prefix(clamp(listing.limit) - found.items.count)
+            if part.isPartial { found.isPartial = true }
+        }
         return found
     }
 

@@ -77,6 +77,23 @@ import Testing
         #expect(groups.joined().map(\.id) == (10...68).map(Make.conversation).sorted())
     }
 
+    @Test(
+        "Mueller and Müller find each other, but Joe does not find John",
+        arguments: [
+            ("Mueller", ["Eva Mueller", "Manuel Müller"]), ("manuel muel", ["Manuel Müller"]),
+            ("müll", ["Manuel Müller", "Tom Muller", "Eva Mueller"]), ("Joe", ["Jörg A\u{30A}s"]),
+            ("joerg aas", ["Jörg A\u{30A}s"]), ("ae ae ae ae ae ae", []),
+        ] as [(String, [String])])
+    func umlauts(query: String, expected: [String]) throws {
+        let shards = try Shards(accounts: 1)
+        let names = ["Manuel Müller", "Eva Mueller", "Tom Muller", "John", "Jörg A\u{30A}s"]
+        for (number, name) in zip(UInt64(2)..., names) {
+            try shards.run([.user(.createAccount(Make.account(number, shownAs: name)))])
+        }
+        let found = try shards.ask.users(Listing(query: query), asker: asker, Make.names)
+        #expect(found.items.map(\.displayName).sorted() == expected.sorted())
+    }
+
     @Test("A part ends early among many hidden accounts, and the next goes on")
     func hidden() throws {
         let shards = try Shards(accounts: 60)
