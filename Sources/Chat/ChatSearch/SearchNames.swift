@@ -21,9 +21,10 @@ final class SearchNames {
         self.conversations = conversations
     }
 
-    /// The user whose name it is, perhaps behind an `@`; nobody if the asker knows of none.
+    /// The user whose name it is, perhaps behind an `@`; nobody if the asker knows of none. Guests
+    /// have no name, so an id will do too.
     func users(_ name: String) -> [UserID] {
-        names.users(name).filter { user in
+        (UserID(name).map { [$0] } ?? names.users(name)).filter { user in
             // Of whom the rows cannot be read now, there may be messages.
             do {
                 return try queries.user(user, asker: asker)?.isDeleted == false

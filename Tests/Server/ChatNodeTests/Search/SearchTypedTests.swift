@@ -100,6 +100,7 @@ struct SearchTypedTests {
         #expect(try world.found("\"exact words\"") == ["exact words"])
         #expect(try world.found("plan OR exact") == ["plan", "words exact", "exact words"])
         #expect(try world.found("from:ann plan") == ["plan"])
+        #expect(try world.found("from:\(world.ann.user) plan") == ["plan"])
         #expect(try world.found("from:bob plan") == [])
         #expect(try world.found("plan from: ann") == ["plan"])
         #expect(try world.found("plan on: today") == ["plan"])
