@@ -818,6 +818,15 @@ nonisolated struct WireSettingsEntry: Sendable {
   /// Clears the value of `adminsOnly`. Subsequent reads from it will return its default value.
   mutating func clearAdminsOnly() {self._adminsOnly = nil}
 
+  var membersReply: Bool {
+    get {_membersReply ?? false}
+    set {_membersReply = newValue}
+  }
+  /// Returns true if `membersReply` has been explicitly set.
+  var hasMembersReply: Bool {self._membersReply != nil}
+  /// Clears the value of `membersReply`. Subsequent reads from it will return its default value.
+  mutating func clearMembersReply() {self._membersReply = nil}
+
   /// A blob id.
   var avatar: String {
     get {_avatar ?? String()}
@@ -871,6 +880,7 @@ nonisolated struct WireSettingsEntry: Sendable {
   fileprivate var _openHistory: Bool? = nil
   fileprivate var _open: Bool? = nil
   fileprivate var _adminsOnly: Bool? = nil
+  fileprivate var _membersReply: Bool? = nil
   fileprivate var _avatar: String? = nil
   fileprivate var _description_p: String? = nil
   fileprivate var _retention: WireRetention? = nil
@@ -1636,6 +1646,12 @@ nonisolated struct WireConversation: @unchecked Sendable {
   var adminsOnly: Bool {
     get {_storage._adminsOnly}
     set {_uniqueStorage()._adminsOnly = newValue}
+  }
+
+  /// Even with `adminsOnly`, all members reply in threads, but not `alsoInConversation`.
+  var membersReply: Bool {
+    get {_storage._membersReply}
+    set {_uniqueStorage()._membersReply = newValue}
   }
 
   var mine: WireMine {
@@ -2654,6 +2670,9 @@ nonisolated struct WireTypingRequest: Sendable {
 
   var conversation: String = String()
 
+  /// The root of the thread in which the user types; absent in the conversation itself.
+  var thread: UInt64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3222,6 +3241,9 @@ nonisolated struct WireTyping: Sendable {
 
   var user: String = String()
 
+  /// The root of the thread in which they type; absent in the conversation itself.
+  var thread: UInt64 = 0
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3781,6 +3803,15 @@ nonisolated struct WireConversationPatch: Sendable {
   /// Clears the value of `adminsOnly`. Subsequent reads from it will return its default value.
   mutating func clearAdminsOnly() {self._adminsOnly = nil}
 
+  var membersReply: Bool {
+    get {_membersReply ?? false}
+    set {_membersReply = newValue}
+  }
+  /// Returns true if `membersReply` has been explicitly set.
+  var hasMembersReply: Bool {self._membersReply != nil}
+  /// Clears the value of `membersReply`. Subsequent reads from it will return its default value.
+  mutating func clearMembersReply() {self._membersReply = nil}
+
   /// A blob id.
   var avatar: String {
     get {_avatar ?? String()}
@@ -3821,6 +3852,7 @@ nonisolated struct WireConversationPatch: Sendable {
   fileprivate var _openHistory: Bool? = nil
   fileprivate var _open: Bool? = nil
   fileprivate var _adminsOnly: Bool? = nil
+  fileprivate var _membersReply: Bool? = nil
   fileprivate var _avatar: String? = nil
   fileprivate var _description_p: String? = nil
   fileprivate var _retention: WireRetention? = nil
@@ -4788,6 +4820,19 @@ nonisolated struct WireReport: @unchecked Sendable {
   var quoted: Bool {
     get {_storage._quoted}
     set {_uniqueStorage()._quoted = newValue}
+  }
+
+  /// The title of the message's group.
+  var group: String {
+    get {_storage._group}
+    set {_uniqueStorage()._group = newValue}
+  }
+
+  /// For a reply, the first words of its thread. Absent if the root is erased, encrypted or hidden
+  /// from the reporter.
+  var threadWords: String {
+    get {_storage._threadWords}
+    set {_uniqueStorage()._threadWords = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -6175,7 +6220,7 @@ nonisolated extension WireMembershipEntry: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SettingsEntry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{1}encryption\0\u{3}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}avatar_url\0\u{3}open_past\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{1}encryption\0\u{3}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}avatar_url\0\u{3}open_past\0\u{3}members_reply\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6193,6 +6238,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
       case 8: try { try decoder.decodeSingularStringField(value: &self._description_p) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.avatarURL) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.openPast) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self._membersReply) }()
       default: break
       }
     }
@@ -6233,6 +6279,9 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.openPast != false {
       try visitor.visitSingularBoolField(value: self.openPast, fieldNumber: 10)
     }
+    try { if let v = self._membersReply {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6241,6 +6290,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._openHistory != rhs._openHistory {return false}
     if lhs._open != rhs._open {return false}
     if lhs._adminsOnly != rhs._adminsOnly {return false}
+    if lhs._membersReply != rhs._membersReply {return false}
     if lhs._avatar != rhs._avatar {return false}
     if lhs._description_p != rhs._description_p {return false}
     if lhs.avatarURL != rhs.avatarURL {return false}
@@ -7033,7 +7083,7 @@ nonisolated extension WireRelation: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{1}encryption\0\u{1}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0\u{3}active_at_ms\0\u{3}unread_mentions\0\u{1}deleted\0\u{1}threads\0\u{3}last_message\0\u{3}open_past\0\u{3}shown_at_ms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{1}encryption\0\u{1}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0\u{3}active_at_ms\0\u{3}unread_mentions\0\u{1}deleted\0\u{1}threads\0\u{3}last_message\0\u{3}open_past\0\u{3}shown_at_ms\0\u{4}\u{5}members_reply\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -7056,6 +7106,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _pins: [UInt64] = []
     var _open: Bool = false
     var _adminsOnly: Bool = false
+    var _membersReply: Bool = false
     var _mine: WireMine? = nil
     var _avatar: String = String()
     var _avatarURL: String = String()
@@ -7101,6 +7152,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _pins = source._pins
       _open = source._open
       _adminsOnly = source._adminsOnly
+      _membersReply = source._membersReply
       _mine = source._mine
       _avatar = source._avatar
       _avatarURL = source._avatarURL
@@ -7169,6 +7221,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 33: try { try decoder.decodeSingularMessageField(value: &_storage._lastMessage) }()
         case 34: try { try decoder.decodeSingularBoolField(value: &_storage._openPast) }()
         case 35: try { try decoder.decodeSingularUInt64Field(value: &_storage._shownAtMs) }()
+        case 40: try { try decoder.decodeSingularBoolField(value: &_storage._membersReply) }()
         default: break
         }
       }
@@ -7286,6 +7339,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._shownAtMs {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 35)
       } }()
+      if _storage._membersReply != false {
+        try visitor.visitSingularBoolField(value: _storage._membersReply, fieldNumber: 40)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -7315,6 +7371,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._pins != rhs_storage._pins {return false}
         if _storage._open != rhs_storage._open {return false}
         if _storage._adminsOnly != rhs_storage._adminsOnly {return false}
+        if _storage._membersReply != rhs_storage._membersReply {return false}
         if _storage._mine != rhs_storage._mine {return false}
         if _storage._avatar != rhs_storage._avatar {return false}
         if _storage._avatarURL != rhs_storage._avatarURL {return false}
@@ -8706,7 +8763,7 @@ nonisolated extension WireMarkRequest: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension WireTypingRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".TypingRequest"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}thread\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8715,6 +8772,7 @@ nonisolated extension WireTypingRequest: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.thread) }()
       default: break
       }
     }
@@ -8724,11 +8782,15 @@ nonisolated extension WireTypingRequest: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.conversation.isEmpty {
       try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 1)
     }
+    if self.thread != 0 {
+      try visitor.visitSingularUInt64Field(value: self.thread, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireTypingRequest, rhs: WireTypingRequest) -> Bool {
     if lhs.conversation != rhs.conversation {return false}
+    if lhs.thread != rhs.thread {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9674,7 +9736,7 @@ nonisolated extension WireConversationMark: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension WireTyping: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Typing"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}user\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}user\0\u{1}thread\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9684,6 +9746,7 @@ nonisolated extension WireTyping: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.thread) }()
       default: break
       }
     }
@@ -9696,12 +9759,16 @@ nonisolated extension WireTyping: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.user.isEmpty {
       try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
     }
+    if self.thread != 0 {
+      try visitor.visitSingularUInt64Field(value: self.thread, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireTyping, rhs: WireTyping) -> Bool {
     if lhs.conversation != rhs.conversation {return false}
     if lhs.user != rhs.user {return false}
+    if lhs.thread != rhs.thread {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10471,7 +10538,7 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ConversationPatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{4}\u{2}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}open_past\0\u{b}encryption\0\u{c}\u{4}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{4}\u{2}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}open_past\0\u{3}members_reply\0\u{b}encryption\0\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10487,6 +10554,7 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
       case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self._description_p) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.openPast) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self._membersReply) }()
       default: break
       }
     }
@@ -10521,6 +10589,9 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     if self.openPast != false {
       try visitor.visitSingularBoolField(value: self.openPast, fieldNumber: 9)
     }
+    try { if let v = self._membersReply {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -10529,6 +10600,7 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     if lhs._openHistory != rhs._openHistory {return false}
     if lhs._open != rhs._open {return false}
     if lhs._adminsOnly != rhs._adminsOnly {return false}
+    if lhs._membersReply != rhs._membersReply {return false}
     if lhs._avatar != rhs._avatar {return false}
     if lhs._description_p != rhs._description_p {return false}
     if lhs._retention != rhs._retention {return false}
@@ -12136,7 +12208,7 @@ nonisolated extension WireNewReport: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Report"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}by\0\u{1}user\0\u{1}reason\0\u{3}at_ms\0\u{1}entry\0\u{1}text\0\u{1}quoted\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}by\0\u{1}user\0\u{1}reason\0\u{3}at_ms\0\u{1}entry\0\u{1}text\0\u{1}quoted\0\u{1}group\0\u{3}thread_words\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -12147,6 +12219,8 @@ nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _entry: WireEntry? = nil
     var _text: String = String()
     var _quoted: Bool = false
+    var _group: String = String()
+    var _threadWords: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -12165,6 +12239,8 @@ nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _entry = source._entry
       _text = source._text
       _quoted = source._quoted
+      _group = source._group
+      _threadWords = source._threadWords
     }
   }
 
@@ -12191,6 +12267,8 @@ nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._entry) }()
         case 7: try { try decoder.decodeSingularStringField(value: &_storage._text) }()
         case 8: try { try decoder.decodeSingularBoolField(value: &_storage._quoted) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._group) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._threadWords) }()
         default: break
         }
       }
@@ -12227,6 +12305,12 @@ nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if _storage._quoted != false {
         try visitor.visitSingularBoolField(value: _storage._quoted, fieldNumber: 8)
       }
+      if !_storage._group.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._group, fieldNumber: 9)
+      }
+      if !_storage._threadWords.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._threadWords, fieldNumber: 10)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -12244,6 +12328,8 @@ nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._entry != rhs_storage._entry {return false}
         if _storage._text != rhs_storage._text {return false}
         if _storage._quoted != rhs_storage._quoted {return false}
+        if _storage._group != rhs_storage._group {return false}
+        if _storage._threadWords != rhs_storage._threadWords {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -279,6 +279,7 @@ package enum WireSchema: String, Sendable {
             "openHistory":{"type":"boolean","description":"Whether those who come later may read what is said from here on."},\#
             "open":{"type":"boolean"},\#
             "adminsOnly":{"type":"boolean"},\#
+            "membersReply":{"type":"boolean"},\#
             "avatar":{"type":"string","description":"A blob id."},\#
             "description":{"type":"string"},\#
             "avatarUrl":{"type":"string","description":"Loads the picture as long as it is the group's."},\#
@@ -445,6 +446,7 @@ package enum WireSchema: String, Sendable {
             "pins":{"type":"array","items":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},"description":"The pinned messages that the asker may read, ascending."},\#
             "open":{"type":"boolean","description":"Everyone but guests can find, read and join it."},\#
             "adminsOnly":{"type":"boolean","description":"Only admins and owners write."},\#
+            "membersReply":{"type":"boolean","description":"Even with `adminsOnly`, all members reply in threads, but not `alsoInConversation`."},\#
             "mine":{"$ref":"#/components/schemas/Mine"},\#
             "avatar":{"type":"string","description":"A blob id, or empty."},\#
             "avatarUrl":{"type":"string"},\#
@@ -676,7 +678,8 @@ package enum WireSchema: String, Sendable {
         case .typingRequest:
             #"""
             {"type":"object","properties":{\#
-            "conversation":{"type":"string"}\#
+            "conversation":{"type":"string"},\#
+            "thread":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"The root of the thread in which the user types; absent in the conversation itself."}\#
             }}
             """#
         case .pull:
@@ -808,7 +811,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","properties":{\#
             "conversation":{"type":"string"},\#
-            "user":{"type":"string"}\#
+            "user":{"type":"string"},\#
+            "thread":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"The root of the thread in which they type; absent in the conversation itself."}\#
             }}
             """#
         case .pong:
@@ -944,6 +948,7 @@ package enum WireSchema: String, Sendable {
             "openHistory":{"type":"boolean"},\#
             "open":{"type":"boolean"},\#
             "adminsOnly":{"type":"boolean"},\#
+            "membersReply":{"type":"boolean"},\#
             "avatar":{"type":"string","description":"A blob id."},\#
             "description":{"type":"string"},\#
             "retention":{"$ref":"#/components/schemas/Retention","description":"Replaces the choice; where a part is absent, the server's default holds."},\#
@@ -1240,7 +1245,9 @@ package enum WireSchema: String, Sendable {
             "atMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
             "entry":{"$ref":"#/components/schemas/Entry"},\#
             "text":{"type":"string","description":"What the message said when it was reported; absent after 30 days."},\#
-            "quoted":{"type":"boolean","description":"The message was encrypted, so only the reporter says that `text` was its text."}\#
+            "quoted":{"type":"boolean","description":"The message was encrypted, so only the reporter says that `text` was its text."},\#
+            "group":{"type":"string","description":"The title of the message's group."},\#
+            "threadWords":{"type":"string","description":"For a reply, the first words of its thread. Absent if the root is erased, encrypted or hidden from the reporter."}\#
             }}
             """#
         case .reports:
