@@ -21,12 +21,24 @@ struct PushPayload {
     /// keeps the last line instead of parsing the text for each.
     final class Summaries: Sendable {
         private let last: Mutex<(entry: Entry, line: String)?> = Mutex(nil)
+        private let lastRoot: Mutex<(entry: Entry, name: String)?> = Mutex(nil)
 
         func line(of entry: Entry, _ isFromProgram: Bool) -> String {
             if let known = last.withLock({ $0 }), known.entry == entry { return known.line }
             let line = summary(entry, isFromProgram)
             last.withLock { $0 = (entry, line) }
             return line
+        }
+
+        /// The first words of a thread's root, or only dots without one.
+        func name(ofThread root: Entry?) -> String {
+            guard let root else { return "…" }
+            if let known = lastRoot.withLock({ $0 }), known.entry == root { return known.name }
+            let line = summary(root, false)
+            let start = line.prefix(threadCharactersMax)
+            let name = String(start) + (start.endIndex < line.endIndex ? "…" : "")
+            lastRoot.withLock { $0 = (root, name) }
+            return name
         }
     }
 
@@ -36,6 +48,8 @@ struct PushPayload {
     /// More than any screen shows.
     private static let titleBytesMax = 256
     private static let shortBodyBytesMax = 256
+    /// The web client names a thread by as many.
+    private static let threadCharactersMax = 40
 
     /// JSON.
     let bytes: [UInt8]
@@ -62,9 +76,11 @@ struct PushPayload {
         let thread = entry.body.thread.flatMap { $0.isAlsoInConversation ? nil : "/\($0.root)" }
         let tag = "\(entry.conversation)\(thread ?? "")"
         let body = (group.isEmpty ? "" : "\(sender): ") + summaries.line(of: entry, isFromProgram)
+        var title = group.isEmpty ? sender : group
+        if (push.reactedTo ?? entry).body.thread != nil { title += " › " + summaries.name(ofThread: push.root) }
         func json(_ body: String, bodyBytesMax: Int = .max, data: String) -> [UInt8] {
             Self.json(
-                title: group.isEmpty ? sender : group, body: body, bodyBytesMax: bodyBytesMax,
+                title: title, body: body, bodyBytesMax: bodyBytesMax,
                 navigate: "\(page)#\(entry.conversation)/\(entry.seq)", tag: tag, data: data)
         }
         if form == .short {
@@ -72,10 +88,21 @@ struct PushPayload {
             return
         }
         let room = Self.bytesMax - json("", data: user).count
-        let wire = PushCalls.json(of: entry, links: links)
-        let whole = json(
-            body, bodyBytesMax: room,
-            data: user + #","entry":"# + String(decoding: wire, as: UTF8.self))
+        func field(_ name: String, _ entry: Entry) -> String {
+            #","\#(name)":"#
+                + String(decoding: PushCalls.json(of: entry, links: links), as: UTF8.self)
+        }
+        let data = user + field("entry", entry)
+        // Only the device can find the first words of an encrypted root.
+        if let root = push.root, case .message(let message) = root.body, message.content.isEncrypted
+        {
+            let withRoot = json(body, bodyBytesMax: room, data: data + field("root", root))
+            if withRoot.count <= Self.bytesMax {
+                bytes = withRoot
+                return
+            }
+        }
+        let whole = json(body, bodyBytesMax: room, data: data)
         bytes = whole.count <= Self.bytesMax ? whole : json(body, bodyBytesMax: room, data: user)
     }
 

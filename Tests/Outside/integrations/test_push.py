@@ -82,6 +82,25 @@ def test_a_reply_is_pushed_to_the_followers_of_its_thread(site: Site, pushes: Pu
     assert json.loads(other.next().text)["notification"]["body"] == "all is well"
 
 
+def test_a_push_names_the_thread_to_those_who_see_its_root(site: Site, pushes: PushService) -> None:
+    ada, ben, late = Member(site), Member(site), Member(site)
+    room = ben.group(ada, title="Ops")
+    path = f"/v1/conversations/{room}"
+    root = ben.say(room, "*Shall* we deploy the new checkout on Friday afternoon?")
+    ben.add(room, late)
+    read(ada, room, root)
+    phones = [pushes.subscribe(ada), pushes.subscribe(late)]
+
+    def titles() -> list[str]:
+        reply = {"text": "No!", "thread": root, "mentions": [ada.id, late.id]}
+        ben.change("POST", f"{path}/entries", reply)
+        return [json.loads(one.next().text)["notification"]["title"] for one in phones]
+
+    assert titles() == ["Ops › Shall we deploy the new checkout on Frid…", "Ops › …"]
+    ben.erase(room, root)
+    assert titles() == ["Ops › …", "Ops › …"]
+
+
 def test_a_message_reaches_every_device_but_the_senders(site: Site, pushes: PushService) -> None:
     ann, bob = Member(site, site.register(displayName='Ann "A" Ö')), Member(site)
     own = pushes.subscribe(ann.device(site))

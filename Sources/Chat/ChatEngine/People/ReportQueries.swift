@@ -37,9 +37,13 @@ package struct ReportQueries<View: RowView>: FeatureQueries {
         }
         let content = message.content
         guard !content.isEncrypted, !message.isErased else { return report.copy }
-        let lines = ([content.text] + content.media.map { "📎 \($0.name)" }).filter { !$0.isEmpty }
+        let lines = Self.lines(of: content)
         return lines.isEmpty
             ? nil : Report.Copy(text: lines.joined(separator: "\n"), isQuoted: false)
+    }
+
+    private static func lines(of content: MessageContent) -> [String] {
+        ([content.text] + content.media.map { "📎 \($0.name)" }).filter { !$0.isEmpty }
     }
 
     /// An open report as operators see it.
@@ -47,9 +51,18 @@ package struct ReportQueries<View: RowView>: FeatureQueries {
         guard let report = try report(id), let reporter = try chat.user(report.reporter),
             let user = try chat.user(report.user)
         else { return nil }
-        return ReportView(
+        var shown = ReportView(
             id: id, reporter: reporter, user: user, reason: report.reason,
             entry: try message(of: report), copy: report.copy)
+        guard let entry = shown.entry else { return shown }
+        shown.group = try chat.conversation(entry.conversation, asker: reporter.id)?.title ?? ""
+        if case .message(let root) = try chat.root(of: entry, asker: reporter.id)?.body {
+            // Nobody has reported the root, so operators get no more of it than names the thread.
+            let line = Self.lines(of: root.content).joined(separator: " ")
+            shown.threadWords =
+                root.content.isEncrypted ? "" : line.prefix(40) + (line.count > 40 ? "…" : "")
+        }
+        return shown
     }
 
     /// The files that the reported user uploaded for the reported message.

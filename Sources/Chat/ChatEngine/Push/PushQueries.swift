@@ -123,6 +123,12 @@ package struct PushQueries<View: RowView>: FeatureQueries {
             ))
         push.isMention = claim == .mention
         if claim == .reaction { push.reactedTo = try reactedMessage(entry) }
+        if let root = try chat.root(of: push.reactedTo ?? entry, asker: user),
+            try root.from == user
+                || !chat.relations.standing(of: root.from, with: user, names).isBlocked
+        {
+            push.root = root
+        }
         return push
     }
 

@@ -15,6 +15,17 @@ extension ChatQueries {
             ? try page(for: reader, anchor, limit) : try page(for: reader, anchor, limit, filter)
     }
 
+    /// The message that names a reply's thread; nil if it is erased or the asker may not read it.
+    package func root(of reply: Entry, asker: UserID) throws -> Entry? {
+        guard let seq = reply.body.thread?.root,
+            let root = try page(
+                of: reply.conversation, asker: asker, anchor: .around(seq), limit: 1)?
+                .entries.first,
+            root.seq == seq, case .message(let message) = root.body, !message.isErased
+        else { return nil }
+        return root
+    }
+
     /// A page of what a newcomer to an open group would read. Throws if the asker may not join.
     package func visit(
         _ group: ConversationID, asker: UserID, anchor: PageAnchor = .newest, limit: Int? = nil

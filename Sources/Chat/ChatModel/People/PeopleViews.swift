@@ -112,6 +112,10 @@ package struct ReportView: Equatable, Sendable {
     package var entry: Entry?
     /// What it said when it was reported.
     package var copy: Report.Copy?
+    /// The title of the message's group; empty in a direct conversation.
+    package var group = ""
+    /// The first words of a reply's thread; empty unless the reporter and the server can read them.
+    package var threadWords = ""
 
     package init(
         id: ReportID, reporter: UserView, user: UserView, reason: String, entry: Entry?,

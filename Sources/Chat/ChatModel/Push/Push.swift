@@ -20,6 +20,8 @@ package struct Push: Equatable, Sendable {
     package var isMention: Bool = false
     /// The user's own message, if the entry of the content is a reaction to it.
     package var reactedTo: Entry?
+    /// For a reply, the root of its thread, if the user may see it.
+    package var root: Entry?
 
     package init(user: UserID, subscription: PushSubscription, content: Content) {
         self.user = user

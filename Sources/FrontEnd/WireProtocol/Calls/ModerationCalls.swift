@@ -52,12 +52,15 @@ package enum ModerationCalls {
         (wire.by, wire.user) = (writer.user(view.reporter), writer.user(view.user))
         if let entry = view.entry { wire.entry = writer.entry(entry) }
         if let copy = view.copy { (wire.text, wire.quoted) = (copy.text, copy.isQuoted) }
+        (wire.group, wire.threadWords) = (view.group, view.threadWords)
     } read: { wire in
-        ReportView(
+        var view = ReportView(
             id: try FieldReader.identifier(wire.id, "id"), reporter: try WireViews.user(wire.by),
             user: try WireViews.user(wire.user), reason: wire.reason,
             entry: wire.hasEntry ? try WireViews.entry(wire.entry) : nil,
             copy: wire.text.isEmpty ? nil : Report.Copy(text: wire.text, isQuoted: wire.quoted))
+        (view.group, view.threadWords) = (wire.group, wire.threadWords)
+        return view
     }
 }
 

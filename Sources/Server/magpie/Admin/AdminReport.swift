@@ -114,7 +114,8 @@ extension ReportView: ShownAnswer {
         let isAsReported = message?.isErased == false && message?.editedAtMs == nil
         return labelled([
             "report": id, "time": shownTime(id.high), "by": reporter.handle, "about": user.handle,
-            "reason": reason, "message": text,
+            "reason": reason, "group": group.nonEmpty, "thread": threadWords.nonEmpty,
+            "message": text,
             "files": files.joined(separator: ", ").nonEmpty,
             "when reported": isAsReported || copy?.isQuoted == true ? nil : copy?.text,
             "reporter's quote": copy?.isQuoted == true ? copy?.text : nil,
