@@ -77,7 +77,7 @@ struct PushPayload {
         let tag = "\(entry.conversation)\(thread ?? "")"
         let body = (group.isEmpty ? "" : "\(sender): ") + summaries.line(of: entry, isFromProgram)
         var title = group.isEmpty ? sender : group
-        if (push.reactedTo ?? entry).body.thread != nil { title += " › " + summaries.name(ofThread: push.root) }
+        if entry.body.thread != nil { title += " › " + summaries.name(ofThread: push.root) }
         func json(_ body: String, bodyBytesMax: Int = .max, data: String) -> [UInt8] {
             Self.json(
                 title: title, body: body, bodyBytesMax: bodyBytesMax,

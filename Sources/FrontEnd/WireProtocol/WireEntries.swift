@@ -32,6 +32,7 @@ extension WireWriter {
             case .openHistory(let isOn): settings.openHistory = isOn
             case .open(let isOn): settings.open = isOn
             case .adminsOnly(let isOn): settings.adminsOnly = isOn
+            case .membersReply(let isOn): settings.membersReply = isOn
             case .openPast: (settings.openHistory, settings.openPast) = (true, true)
             case nil: break
             }
@@ -139,6 +140,7 @@ extension WireViews {
             if settings.hasOpenHistory { rule = .openHistory(settings.openHistory) }
             if settings.hasOpen { rule = .open(settings.open) }
             if settings.hasAdminsOnly { rule = .adminsOnly(settings.adminsOnly) }
+            if settings.hasMembersReply { rule = .membersReply(settings.membersReply) }
             if settings.openPast { rule = .openPast }
             return .settings(title: settings.hasTitle ? settings.title : nil, rule: rule)
         }

@@ -66,7 +66,8 @@ extension Applier {
     ) throws -> Entry {
         let (conversation, user, isOnlyText) = (hot.id, author.user, content.isOnlyText)
         let member = try presentMember(user, of: hot, head)
-        try admitWriter(user, member, in: conversation, head)
+        let isHiddenReply = !isOnlyText && content.isHiddenReply
+        try admitWriter(user, member, in: conversation, head, isReply: isHiddenReply)
         var message = Message(content: content, revision: head.seq + 1)
         if !isChecked {
             try EncryptionRules(self).check(content, under: head.keyEpoch)
@@ -79,7 +80,6 @@ extension Applier {
         if !member.hasTakenPart {
             RelationRules(self).takePart(user, member, in: conversation, head)
         }
-        let isHiddenReply = !isOnlyText && message.content.isHiddenReply
         let audience = try audience(conversation)
         let entry = append(
             .message(consume message), from: user, cid: author.cid, to: conversation, &head,
@@ -117,14 +117,16 @@ extension Applier {
 
     /// Throws unless a member may send and edit.
     private func admitWriter(
-        _ user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
+        _ user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow,
+        isReply: Bool
     ) throws {
         let refusal =
             switch head.kind {
             case .direct:
                 try rows.objection(
                     under: rows.hot(conversation)?.relation(of: user, rows), in: conversation)
-            case .group: try rows.objection(toWriter: user, member, in: conversation, head)
+            case .group:
+                try rows.objection(toWriter: user, member, in: conversation, head, isReply: isReply)
             }
         if let refusal { throw refusal }
     }
@@ -170,10 +172,13 @@ extension Applier {
         _ content: MessageContent
     ) throws -> Entry {
         var (head, member) = try access(conversation, author.user)
-        try admitWriter(author.user, member, in: conversation, head)
+        try admitWriter(author.user, member, in: conversation, head, isReply: true)
         let (stored, message) = try targetMessage(conversation, target, head, member)
         guard stored.entry.from == author.user else {
             throw ServiceError(.permissionDenied, "only the sender edits a message")
+        }
+        if head.letsMembersReply, !message.content.isHiddenReply {
+            try admitWriter(author.user, member, in: conversation, head, isReply: false)
         }
         try EncryptionRules(self).check(content, under: head.keyEpoch)
         // Otherwise a message that the server has read would look as if it had not.

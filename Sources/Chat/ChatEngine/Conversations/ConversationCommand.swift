@@ -36,7 +36,7 @@ package enum ConversationCommand: Equatable, Sendable {
             }
         case .setRule(let group, let user, let rule):
             visitor.fields(kind: 20, group, user, rule)
-            try visitor.rule(in: .of(group), since: rule == .openPast ? 4 : 2, .routine) {
+            try visitor.rule(in: .of(group), since: rule.level, .routine) {
                 try ConversationRules($0).setRule(group, by: user, rule)
             }
         case .setGroupProfile(let group, let user, let change):

@@ -151,6 +151,7 @@ struct ConversationRules: Rules {
             if isOn, !head.isOpen { head.openSince = head.seq + 1 }
             head.isOpen = isOn
         case .adminsOnly(let isOn): head.isAdminsOnly = isOn
+        case .membersReply(let isOn): head.letsMembersReply = isOn
         case .openPast:
             if head.openSince != 1 { try openPast(of: conversation) }
             head.openSince = 1

@@ -58,7 +58,10 @@ package struct EncryptionQueries<View: RowView>: FeatureQueries {
     ) throws -> [UserID] {
         guard let (head, member) = try chat.place(of: writer, in: conversation), member.left == nil
         else { throw ServiceError(.notFound, "no such conversation") }
-        if let refusal = try view.objection(toWriter: writer, member, in: conversation, head) {
+        // Apply finds out whether the message is a reply.
+        if let refusal = try view.objection(
+            toWriter: writer, member, in: conversation, head, isReply: true)
+        {
             throw refusal
         }
         let number = try message.number(ifUnder: head.keyEpoch)

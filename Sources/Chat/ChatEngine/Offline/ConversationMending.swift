@@ -202,6 +202,7 @@ struct ConversationMending {
             if isOn { told.openSince = seq }
         case .openHistory(let isOn): told.openSince = isOn ? seq : nil
         case .adminsOnly(let isOn): told.isAdminsOnly = isOn
+        case .membersReply(let isOn): told.letsMembersReply = isOn
         case .openPast:
             told.openSince = 1
             for (user, var row) in members where row.left == nil {
@@ -221,6 +222,7 @@ struct ConversationMending {
             (head.seq, head.m, head.lastAtMs) = (told.seq, told.m, told.lastAtMs)
             (head.isOpen, head.openSince) = (told.isOpen, told.openSince)
             (head.isAdminsOnly, head.change) = (told.isAdminsOnly, told.change)
+            head.letsMembersReply = told.letsMembersReply
             if !told.title.isEmpty { head.title = told.title }
         }
         let users = senders.union(listers)

@@ -14,6 +14,16 @@ extension MessageChange {
     }
 }
 
+extension GroupRule {
+    var level: UInt8 {
+        switch self {
+        case .openHistory, .open, .adminsOnly: 2
+        case .openPast: 4
+        case .membersReply: 5
+        }
+    }
+}
+
 extension ImportChange {
     var level: UInt8 {
         switch self {

@@ -78,14 +78,21 @@ extension RowView {
         return try member(pair, relation.other.user)?.hasTakenPart == true ? nil : .unwelcome
     }
 
-    /// Why a member may not send or edit; nil if they may.
+    /// Why a member may not send or edit; nil if they may. `isReply` is for a message that only its
+    /// thread shows.
     func objection(
-        toWriter user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
+        toWriter user: UserID, _ member: MemberRow, in conversation: ConversationID,
+        _ head: HeadRow,
+        isReply: Bool = false
     ) throws -> ServiceError? {
         if head.kind == .direct { return try objection(toWriter: user, in: conversation) }
         guard head.isAdminsOnly, member.role < .admin, member.program != .webhook else {
             return nil
         }
-        return ServiceError(.permissionDenied, "only admins write in this group")
+        guard head.letsMembersReply else {
+            return ServiceError(.permissionDenied, "only admins write in this group")
+        }
+        if isReply { return nil }
+        return ServiceError(.permissionDenied, "only admins write outside this group's threads")
     }
 }

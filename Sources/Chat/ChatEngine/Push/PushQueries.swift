@@ -123,7 +123,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
             ))
         push.isMention = claim == .mention
         if claim == .reaction { push.reactedTo = try reactedMessage(entry) }
-        if let root = try chat.root(of: push.reactedTo ?? entry, asker: user),
+        if let root = try chat.root(of: entry, asker: user),
             try root.from == user
                 || !chat.relations.standing(of: root.from, with: user, names).isBlocked
         {

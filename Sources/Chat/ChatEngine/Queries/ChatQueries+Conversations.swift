@@ -39,6 +39,7 @@ extension ChatQueries {
         whole.isPastOpen = member.left == nil && head.openSince == 1
         whole.isOpen = member.left == nil && head.isOpen
         whole.isAdminsOnly = member.left == nil && head.isAdminsOnly
+        whole.letsMembersReply = member.left == nil && head.letsMembersReply
         if member.left == nil, head.kind == .group {
             whole.profile = try ConversationRules.groupProfile(view, conversation)
         }

@@ -3,11 +3,14 @@ package import ChatModel
 /// What live sessions need to know beside pages and lists.
 extension ChatQueries {
     /// Whether the others hear that somebody types: not before something was said to them.
-    package func mayType(_ user: UserID, in conversation: ConversationID) throws -> Bool {
+    package func mayType(_ user: UserID, in conversation: ConversationID, isReply: Bool = false)
+        throws -> Bool
+    {
         guard let head = try view.head(conversation), head.kind == .group || head.m > 0,
             let member = try view.member(conversation, user), try isActive(user)
         else { return false }
-        return try view.objection(toWriter: user, member, in: conversation, head) == nil
+        return try view.objection(toWriter: user, member, in: conversation, head, isReply: isReply)
+            == nil
     }
 
     /// The members of a small conversation that `asker` belongs to; nil for strangers and for

@@ -79,6 +79,8 @@ struct HeadRow: StoredRow {
     /// Everyone but guests can find, read and join it. Its history is open, too.
     var isOpen = false
     var isAdminsOnly = false
+    /// Even if only admins write, all members reply in threads.
+    var letsMembersReply = false
     /// By how much the newest entry's time is ahead of inner time, wrapping.
     var driftMs: Milliseconds = 0
     /// Nil unless the conversation is encrypted.
@@ -90,6 +92,8 @@ struct HeadRow: StoredRow {
     private static let turned: UInt8 = 0x10
     private static let shortDedup: UInt8 = 0x08
     private static let encrypted: UInt8 = 0x04
+    /// All flags are taken, so a group that lets members reply has this in place of its kind.
+    private static let groupWithReplies: UInt8 = 3
 
     /// Whether members see each other's marks.
     func isSmall(_ limits: Limits) -> Bool {
@@ -103,7 +107,9 @@ extension HeadRow {
         let flags =
             Self.open | Self.adminsOnly | Self.drifted | Self.turned | Self.shortDedup
             | Self.encrypted
-        guard let kind = ConversationKind(rawValue: bits & ~flags) else {
+        let letsMembersReply = bits & ~flags == Self.groupWithReplies
+        guard let kind = letsMembersReply ? .group : ConversationKind(rawValue: bits & ~flags)
+        else {
             throw .invalid(offset: 1, what: "conversation kind")
         }
         let (seq, m, change) = (
@@ -115,6 +121,7 @@ extension HeadRow {
             title: try reader.readText())
         (self.seq, self.m, self.change) = (seq, m, change)
         (memberCount, ownerCount) = counts
+        self.letsMembersReply = letsMembersReply
         (isOpen, isAdminsOnly) = (bits & Self.open != 0, bits & Self.adminsOnly != 0)
         guard self.m <= self.seq else { throw .invalid(offset: 3, what: "m") }
         hasOnlyShortDedup = bits & Self.shortDedup != 0
@@ -128,8 +135,9 @@ extension HeadRow {
     }
 
     func write(to writer: inout ByteWriter) {
+        let kindBits = letsMembersReply ? Self.groupWithReplies : kind.rawValue
         let bits: UInt8 =
-            kind.rawValue | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0)
+            kindBits | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0)
             | (driftMs != 0 ? Self.drifted : 0) | (turn != 0 ? Self.turned : 0)
             | (hasOnlyShortDedup ? Self.shortDedup : 0) | (keyEpoch != nil ? Self.encrypted : 0)
         writer.write(atMost: 17 + 6 * ByteRoom.varintBytesMax) { room in

@@ -163,6 +163,8 @@ package struct ConversationView: Equatable, Sendable {
     package var isOpen = false
     /// Only admins and owners write.
     package var isAdminsOnly = false
+    /// Even then, all members reply in threads.
+    package var letsMembersReply = false
     /// A group's picture and description; not for those who have left.
     package var profile = GroupProfile()
     /// How long its messages are kept.

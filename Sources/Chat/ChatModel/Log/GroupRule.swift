@@ -10,6 +10,8 @@ package enum GroupRule: Equatable, Portable {
     case adminsOnly(Bool)
     /// All members, present and later ones, read from the first entry.
     case openPast
+    /// Where only admins write, all members reply in threads.
+    case membersReply(Bool)
 
     /// Twice the number of the switch, plus 1 if it is on.
     var byte: UInt8 {
@@ -18,6 +20,7 @@ package enum GroupRule: Equatable, Portable {
         case .open(let isOn): isOn ? 3 : 2
         case .adminsOnly(let isOn): isOn ? 5 : 4
         case .openPast: 7
+        case .membersReply(let isOn): isOn ? 9 : 8
         }
     }
 
@@ -27,6 +30,7 @@ package enum GroupRule: Equatable, Portable {
         case 2, 3: self = .open(byte == 3)
         case 4, 5: self = .adminsOnly(byte == 5)
         case 7: self = .openPast
+        case 8, 9: self = .membersReply(byte == 9)
         default: return nil
         }
     }

@@ -91,10 +91,10 @@ extension Methods {
         if files.isEmpty { throw Arguments.invalid("files", "is missing") }
         var messages: [(channel: BotChannel, content: MessageContent)] = []
         for channel in try await destinations() {
-            if let objection = channel.objection { throw objection }
             var content = try await content(for: channel, text: "initial_comment", mayBeEmpty: true)
             content.media = files
             _ = try await reply(&content, in: channel)
+            if let objection = channel.objection, !content.isHiddenReply { throw objection }
             messages.append((channel, content))
         }
         _ = try await SlackError.naming([.notFound: "file_not_found"]) {

@@ -126,11 +126,21 @@ package enum ConversationCalls {
         if wire.hasOpen { patch.rules.append(.open(wire.open)) }
         if wire.hasOpenHistory { patch.rules.append(.openHistory(wire.openHistory)) }
         if wire.openPast { patch.rules.append(.openPast) }
+        if wire.hasMembersReply { patch.rules.append(.membersReply(wire.membersReply)) }
         if wire.hasAdminsOnly { patch.rules.append(.adminsOnly(wire.adminsOnly)) }
         if wire.hasRetention { patch.retention = try wire.retention.choice("retention") }
         return patch
     } write: { (patch: Patch, wire) in
-        precondition(patch == Patch(profile: patch.profile), "clients change only the profile")
+        precondition(patch.title == nil && patch.retention == nil, "no client changes these")
+        for rule in patch.rules {
+            switch rule {
+            case .open(let isOn): wire.open = isOn
+            case .openHistory(let isOn): wire.openHistory = isOn
+            case .openPast: wire.openPast = true
+            case .adminsOnly(let isOn): wire.adminsOnly = isOn
+            case .membersReply(let isOn): wire.membersReply = isOn
+            }
+        }
         if let avatar = patch.profile.avatar { wire.avatar = avatar }
         if let description = patch.profile.description { wire.description_p = description }
     }

@@ -32,6 +32,7 @@ enum WireViews {
         view.activeAtMs = wire.activeAtMs
         view.shownAtMs = wire.hasShownAtMs ? wire.shownAtMs : nil
         (view.isOpen, view.isAdminsOnly) = (wire.open, wire.adminsOnly)
+        view.letsMembersReply = wire.membersReply
         if !wire.avatar.isEmpty { view.profile.avatar = wire.avatar }
         if !wire.description_p.isEmpty { view.profile.description = wire.description_p }
         view.retention.inForce = wire.retention.retention

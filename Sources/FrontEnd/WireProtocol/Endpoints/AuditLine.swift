@@ -33,6 +33,7 @@ package struct AuditLine: Sendable {
                 case .openHistory(let isOn): "history \(isOn ? "opened" : "closed") to newcomers"
                 case .open(let isOn): isOn ? "group opened" : "group closed"
                 case .adminsOnly(let isOn): isOn ? "only admins write" : "all members write"
+                case .membersReply(let isOn): "threads \(isOn ? "opened" : "closed") to members"
                 case .openPast: "past opened to all members"
                 }
             self.init(what, ["conversation": "\(conversation)"])

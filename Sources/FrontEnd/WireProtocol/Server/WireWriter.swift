@@ -56,6 +56,7 @@ struct WireWriter {
         wire.pins = view.pins
         wire.open = view.isOpen
         wire.adminsOnly = view.isAdminsOnly
+        wire.membersReply = view.letsMembersReply
         if let picture = view.profile.picture {
             wire.avatar = picture.description
             wire.avatarURL = links.url(for: picture, in: .group(view.state.conversation))

@@ -149,7 +149,7 @@ struct CommandSource {
         case 5...7:
             let rules: [GroupRule] = [
                 oneIn(8) ? .openPast : .openHistory(oneIn(4)), .open(oneIn(2)),
-                .adminsOnly(oneIn(3)),
+                oneIn(4) ? .membersReply(!oneIn(3)) : .adminsOnly(oneIn(3)),
             ]
             return .conversation(.setRule(conversation: id, by: user, pick(rules)))
         default:

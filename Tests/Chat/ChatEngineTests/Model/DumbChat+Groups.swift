@@ -170,6 +170,7 @@ extension DumbChat {
                 (conversation.isOpen, conversation.openSince) = (true, conversation.head)
             case .open(false): conversation.isOpen = false
             case .adminsOnly(let isOn): conversation.isAdminsOnly = isOn
+            case .membersReply(let isOn): conversation.letsMembersReply = isOn
             case .openPast:
                 conversation.openSince = 1
                 for (user, member) in conversation.present {

@@ -49,9 +49,13 @@ extension DumbChat {
     }
 
     /// What keeps a member from writing; `peer` is for a conversation that does not exist yet.
-    func obstacle(to user: UserID, in id: ConversationID, peer: UserID? = nil) -> Situation? {
+    func obstacle(
+        to user: UserID, in id: ConversationID, peer: UserID? = nil, isReply: Bool = false
+    ) -> Situation? {
         let room = conversations[id]
-        if let room, room.isAdminsOnly, room.present[user]?.role == .member { return .adminsOnly }
+        if let room, room.isAdminsOnly, room.present[user]?.role == .member {
+            return isReply && room.letsMembersReply ? nil : .adminsOnly
+        }
         guard let peer = room?.peer(of: user) ?? peer else { return nil }
         let arrow = Arrow(user, peer)
         if blocks.contains(arrow) { return .blocking }

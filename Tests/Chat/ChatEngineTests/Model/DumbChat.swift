@@ -41,13 +41,14 @@ struct DumbChat {
         var pins: Set<UInt64> = []
         var isOpen = false
         var isAdminsOnly = false
+        var letsMembersReply = false
         var own: [UserID: OwnSettings] = [:]
         /// Empty unless it is encrypted.
         var epochs: [Epoch] = []
 
         var rules: [GroupRule] {
             [.openHistory(openSince != nil), .open(isOpen), .adminsOnly(isAdminsOnly)]
-                + (openSince == 1 ? [.openPast] : [])
+                + [.membersReply(letsMembersReply)] + (openSince == 1 ? [.openPast] : [])
         }
 
         /// The other person of a direct conversation.
@@ -207,7 +208,8 @@ struct DumbChat {
         _ id: ConversationID, _ peer: UserID?, _ by: Author, _ asked: MessageChange
     ) -> Answer {
         if let answer = recall(id, by, asked) { return answer }
-        switch (asked, obstacle(to: by.user, in: id, peer: peer)) {
+        let mayBeReply = if case .send(let content) = asked { content.isHiddenReply } else { true }
+        switch (asked, obstacle(to: by.user, in: id, peer: peer, isReply: mayBeReply)) {
         case (.erase(let target), _) where conversations[id]?.members[by.user]?.leftAt != nil:
             return eraseAfterLeaving(id, by, target)
         case (.erase(let target), _):
@@ -377,6 +379,11 @@ struct DumbChat {
         }
         if message.isErased { return .refused(.gone) }
         let isOwn = conversation.entries[place].from == by.user
+        if !isErase, isOwn,
+            let obstacle = obstacle(to: by.user, in: id, isReply: message.content.isHiddenReply)
+        {
+            return refuse(.permissionDenied, obstacle)
+        }
         let isModerator = isErase && conversation.kind == .group && member.role >= .admin
         guard isOwn || isModerator else { return .refused(.permissionDenied) }
         if !isErase, let refusal = refusal(of: content, in: conversation) { return refusal }

@@ -249,6 +249,47 @@ import Testing
         #expect(try world.counts(of: dan, in: group) == [0, 0, 0, 0])
     }
 
+    @Test("Where only admins write, a switch lets members write in threads and nowhere else")
+    mutating func announcements() throws {
+        func set(_ rule: GroupRule, by user: UserID) -> Command {
+            .conversation(.setRule(conversation: group, by: user, rule))
+        }
+        let (on, off) = (set(.membersReply(true), by: ann), set(.membersReply(false), by: ann))
+        let (bens, quiet) = (set(.membersReply(true), by: ben), set(.adminsOnly(true), by: ann))
+        let (earlier, text) = (try world.write(by: ben, to: group), MessageContent(text: "other"))
+        try world.run(quiet)
+        #expect(try world.submit(.reply(to: root), by: ben, in: group).code == .permissionDenied)
+        #expect(try world.run(bens).code == .permissionDenied)
+        #expect(on.terms.level == .newest)
+        try world.run(on)
+        let reply = try world.reply(to: root, by: ben, in: group)
+        #expect(try world.submit(.edit(reply, text), by: ben, in: group).code == nil)
+        let outside: [MessageChange] = [
+            .send(text), .reply(to: root, also: true), .edit(earlier, text),
+            .send(MessageContent(text: "a quote is also in the conversation", replyTo: reply)),
+        ]
+        for change in outside {
+            #expect(try world.submit(change, by: ben, in: group).code == .permissionDenied)
+        }
+        #expect(try world.ask.mayType(ben, in: group, isReply: true))
+        #expect(try !world.ask.mayType(ben, in: group))
+        try world.run(off)
+        #expect(try world.submit(.edit(reply, text), by: ben, in: group).code == .permissionDenied)
+    }
+
+    @Test("A thread is named by its root only to those who read it, and until it is erased")
+    mutating func naming() throws {
+        try world.run(
+            .conversation(.changeMembers(conversation: group, by: ann, users: [dan], role: .member))
+        )
+        let seq = try world.reply(to: root, by: ben, in: group)
+        let reply = try world.entries(of: group)[Int(seq) - 1]
+        #expect(try world.ask.root(of: reply, asker: cleo)?.seq == root)
+        #expect(try world.ask.root(of: reply, asker: dan) == nil)
+        try world.submit(.erase(root), by: ann, in: group)
+        #expect(try world.ask.root(of: reply, asker: cleo) == nil)
+    }
+
     @Test("A list shows the newest message of the conversation, not a reaction or a hidden reply")
     mutating func lastMessage() throws {
         let newest = try world.write(by: ben, to: group)

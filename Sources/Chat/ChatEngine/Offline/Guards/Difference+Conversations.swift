@@ -86,6 +86,7 @@ extension Difference<HeadRow> {
             .older(\.ownerCount), .older(\.createdBy), .older(\.lastAtMs), .older(\.title),
             .guarded(\.openSince, by: keepClosed), .older(\.eras),
             .guarded(\.isOpen, by: keepClosed), .guarded(\.isAdminsOnly, by: keepAdminsOnly),
+            .guarded(\.letsMembersReply, by: keepThreadsClosed),
             .older(\.driftMs), .guarded(\.keyEpoch, by: keepEncrypted))
     }
 
@@ -116,6 +117,10 @@ extension Difference<HeadRow> {
 
     private func keepAdminsOnly() throws {
         if newer.isAdminsOnly { try keep([.adminsOnly(true)]) }
+    }
+
+    private func keepThreadsClosed() throws {
+        if !newer.letsMembersReply { try keep([.membersReply(false)]) }
     }
 
     /// Clients trust an encrypted conversation only with its key epochs, so these come along. The

@@ -9,7 +9,8 @@ extension HeadRow: FieldRecord {
             "kind": kind, "title": title.asText, "seq": seq, "m": m, "change": change, "turn": turn,
             "memberCount": memberCount, "ownerCount": ownerCount, "createdBy": createdBy,
             "lastAtMs": lastAtMs.asTime, "openSince": openSince, "isOpen": isOpen,
-            "isAdminsOnly": isAdminsOnly, "hasOnlyShortDedup": hasOnlyShortDedup,
+            "isAdminsOnly": isAdminsOnly, "letsMembersReply": letsMembersReply ? true : nil,
+            "hasOnlyShortDedup": hasOnlyShortDedup,
             "driftMs": driftMs.asSigned, "keyEpoch": keyEpoch, "eras": eras.isEmpty ? nil : eras,
         ]
     }

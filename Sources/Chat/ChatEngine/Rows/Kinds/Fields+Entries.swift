@@ -77,6 +77,7 @@ extension GroupRule: FieldRecord {
         case .openHistory(let isOn): ["openHistory": (isOn ? "on" : "off").asWord]
         case .open(let isOn): ["open": (isOn ? "on" : "off").asWord]
         case .adminsOnly(let isOn): ["adminsOnly": (isOn ? "on" : "off").asWord]
+        case .membersReply(let isOn): ["membersReply": (isOn ? "on" : "off").asWord]
         case .openPast: ["openPast": "on".asWord]
         }
     }
