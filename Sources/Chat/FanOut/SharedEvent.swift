@@ -47,7 +47,7 @@ package enum EventBody: Equatable, Sendable {
     /// A *run*: marks of a group's members, never none. Each is a `mark` frame, and they may wait.
     case marks(ConversationID, [MarkView])
     /// A member of a group is typing: a `typing` frame that may wait.
-    case typingInGroup(ConversationID, UserID)
+    case typingInGroup(ConversationID, UserID, thread: EntrySequence? = nil)
     /// The user's list has heard of a conversation. No frame: the socket may know of it already.
     case listed(ConversationID, head: EntrySequence)
     /// Events for this socket may have been lost.
@@ -64,7 +64,8 @@ package enum EventBody: Equatable, Sendable {
         switch self {
         case .frame(let frame): [frame]
         case .marks(let conversation, let marks): marks.map { .mark(conversation, $0) }
-        case .typingInGroup(let conversation, let user): [.typing(conversation, user)]
+        case .typingInGroup(let conversation, let user, let thread):
+            [.typing(conversation, user, thread: thread)]
         case .listed, .missed, .deviceRevoked, .accountDisabled, .closed: []
         }
     }

@@ -63,7 +63,7 @@ package enum SessionNotice: Equatable, Sendable {
     case detach(isClean: Bool)
     /// A sign of life; `isActive` false shows AWAY.
     case refreshPresence(isActive: Bool)
-    case typing(ConversationID, Identity)
+    case typing(ConversationID, Identity, thread: EntrySequence? = nil)
     case unwatch(conversations: [ConversationID], users: [UserID])
     /// The client has missed what changed in names and pictures since a time.
     case missesProfiles(since: Milliseconds, Identity)

@@ -17,8 +17,8 @@ extension SessionMachine {
         case .auth: break
         case .message(let request): submit(request, id: id, identity)
         case .mark(let marks): handleMarks(marks, id: id)
-        case .typing(let conversation):
-            tell(.typing(conversation, identity))
+        case .typing(let conversation, let thread):
+            tell(.typing(conversation, identity, thread: thread))
             if id != nil { send(.done, id: id) }
         case .pull(let conversation, let anchor, let limit):
             handlePull(conversation, anchor, limit, id: id, identity)

@@ -185,7 +185,8 @@ public enum ChatEvent: Equatable, Sendable {
     case changed(conversation: String, head: UInt64, unread: UInt64)
     /// A member has received and read up to these positions.
     case mark(conversation: String, user: String, delivered: UInt64, read: UInt64)
-    /// A member types.
+    /// A member types, in the conversation or in one of its threads. ``ChatClient/typists`` says
+    /// where.
     case typing(conversation: String, user: String)
 
     /// Nil for what a client of this kind has no use for.
@@ -203,7 +204,7 @@ public enum ChatEvent: Equatable, Sendable {
             self = .mark(
                 conversation: conversation.description, user: mark.user.description,
                 delivered: mark.delivered, read: mark.read)
-        case .typing(let conversation, let user):
+        case .typing(let conversation, let user, _):
             self = .typing(conversation: conversation.description, user: user.description)
         case .sent, .epochChanged, .presence: return nil
         }

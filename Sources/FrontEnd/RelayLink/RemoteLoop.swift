@@ -109,7 +109,13 @@ package final class RemoteLoop: DeliveryLoop, LinkEnd {
             }
         }
         do {
-            let question = try frame.body.question(of: identity, node.facts.limits)
+            let request = try frame.body.clientBody(node.facts.limits)
+            if let identity, case .typing(let conversation, let thread) = request {
+                let notice = SessionNotice.typing(conversation, identity, thread: thread)
+                node.tell(notice, from: endpoint(frame.socket))
+                return reply(.result(.done))
+            }
+            let question = try frame.body.question(of: identity, request)
             node.ask(question, from: endpoint(frame.socket)) { [self] in
                 note($0, to: question, of: identity)
                 reply($0)

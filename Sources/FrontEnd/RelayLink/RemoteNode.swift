@@ -70,7 +70,11 @@ package final class RemoteNode: SocketPort, LinkEnd {
         _ = send(from: endpoint) { link, socket in
             if case .attach(let identity) = notice { link.attached[socket] = identity.user }
             if case .detach = notice { link.attached[socket] = nil }
-            link.queue.tell(UpwardFrame.Body(notice), for: socket)
+            let body = UpwardFrame.Body(notice)
+            if case .request = body {
+                return link.queue.ask(body, for: socket, of: link.attached[socket]) { _ in }
+            }
+            link.queue.tell(body, for: socket)
             return true
         }
     }

@@ -251,7 +251,8 @@ final class FakeNode: SocketPort, Authenticator, UploadsPort, DownloadPort, Expo
                 state.detaches += 1
                 if isClean { state.cleanDetaches += 1 }
             }
-        case .typing(let id, let identity): publish(.frame(.typing(id, identity.user)))
+        case .typing(let id, let identity, let thread):
+            publish(.frame(.typing(id, identity.user, thread: thread)))
         case .refreshPresence, .unwatch, .missesProfiles: break
         }
     }

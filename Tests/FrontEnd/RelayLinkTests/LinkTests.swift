@@ -50,6 +50,17 @@ import Testing
             ])
     }
 
+    @Test(
+        "Typing in a thread goes up as a request, which any node survives, and down with its root")
+    func typingInThread() throws {
+        let (bench, ann) = (try LinkBench(sockets: 1), LinkBench.identity(1))
+        let body = UpwardFrame.Body(SessionNotice.typing(room, ann, thread: 7))
+        #expect(try body.clientBody(Limits()) == .typing(room, thread: 7))
+        bench.publish(.typingInGroup(room, ann.user, thread: 7))
+        try bench.carry()
+        #expect(bench.heard == [.event(.typingInGroup(room, ann.user, thread: 7), [1])])
+    }
+
     @Test("A socket acts as whom it has proved, and without a proof as nobody")
     func identities() throws {
         let bench = try LinkBench(sockets: 2)

@@ -65,7 +65,8 @@ import Testing
             let state = try #require(PresenceState(rawValue: UInt8(1 + random.next() % 3)))
             let position = FeedPosition(turns: (0..<random.next() % 3).map { _ in number() })
             let frames: [ServerFrame] = [
-                .typing(id(), id()), .done, .pong(serverTimeMs: number(), position: position),
+                .typing(id(), id()), .typing(id(), id(), thread: max(1, number())), .done,
+                .pong(serverTimeMs: number(), position: position),
                 .presence(
                     PresenceView(user: id(), state: state, lastSeenMs: flag() ? number() : nil)),
                 .sent(

@@ -22,6 +22,18 @@ def seqs(page: Any) -> list[int]:
     return [int(entry["seq"]) for entry in page["entries"]]
 
 
+def test_typing_names_its_thread_on_every_node(sites: list[Site]) -> None:
+    ada, ben = Member(sites[0]), Member(sites[-1])
+    room = ada.group(ben)
+    root = write(ada, room)
+    ben.await_listed(room)
+    with ada.connect() as hers, ben.connect() as his:
+        hers.ask({"typing": {"conversation": room, "thread": root}})
+        assert his.hears("typing") == {"conversation": room, "user": ada.id, "thread": str(root)}
+        hers.ask({"typing": {"conversation": room}})
+        assert his.hears("typing") == {"conversation": room, "user": ada.id}
+
+
 def test_a_thread_has_its_own_pages_and_marks(sites: list[Site]) -> None:
     ada, ben, cleo = (Member(site) for site in sites)
     room = ada.group(ben, cleo)

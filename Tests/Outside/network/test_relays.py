@@ -196,6 +196,10 @@ def test_frames_equal_those_of_a_direct_socket(node: Upstream, relay: Relay) -> 
         assert "not_found" in both_ask("pull", conversation=str(uuid.uuid4()))
         writer.ask({"typing": {"conversation": room}})
         assert ada.id in both_hear("typing")
+        writer.ask({"typing": {"conversation": room, "thread": first + 1}})
+        assert "thread" in both_hear("typing")
+        far.ask({"typing": {"conversation": room, "thread": first + 1}})
+        assert int(writer.hears("typing")["thread"]) == first + 1
         ada.change("PATCH", "/v1/me", {"avatar": blob})
         assert "avatarUrl" in both_hear("user")
         assert "done" in both_ask("watch", users=[ada.id])

@@ -26,7 +26,7 @@ package enum FuzzFrames {
                 MarkRequest(conversation: talk, delivered: 300, read: 0),
                 MarkRequest(conversation: talk, delivered: nil, read: 12, keepsThreads: true),
             ]),
-            .typing(talk), .ping,
+            .typing(talk), .typing(talk, thread: 7), .ping,
             .watch(conversations: [talk], users: [Samples.id(1), Samples.id(2)]),
             .watch(conversations: [], users: []), .unwatch(conversations: [talk], users: []),
         ]

@@ -44,6 +44,7 @@ struct FuzzPortables {
             ]
             let answered: [NoteFromSource] = [
                 .subscribed(2, hasGap: true), .typing(room, user, audience),
+                .typing(room, user, nil, thread: 7),
                 .result(number: 1, .success(.conversation(room, isNew: true))),
                 .reply(number: 2, .failure(.olderNodes)),
             ]

@@ -38,6 +38,7 @@ enum FuzzRelay {
             .frame(.entry(entry)), .listed(Samples.id(5), head: 2), .missed, .closed(.drain),
             .marks(Samples.id(5), [MarkView(user: Samples.id(1), delivered: 300, read: 2)]),
             .typingInGroup(Samples.id(5), Samples.id(1)),
+            .typingInGroup(Samples.id(5), Samples.id(1), thread: 7),
         ]
         var frames: [DownwardFrame] = [.welcome(node: "n", epoch: 1, Limits()), .missed]
         frames += answers.map { .answer(to: 7, $0) }

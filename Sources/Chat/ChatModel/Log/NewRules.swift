@@ -22,6 +22,8 @@ extension ShardLevel {
     package var notesReactions: Bool { isNewest }
     /// The meta shard keeps the settings of each node.
     package var sharesSettings: Bool { isNewest }
+    /// A node can read that somebody types in a thread.
+    package var knowsTypingInThreads: Bool { isNewest }
     /// A node answers roll calls.
     package var answersRollCalls: Bool { isNewest }
     /// A source answers the question for a user's inbox.

@@ -128,7 +128,8 @@ extension ClientCore {
             }
             return pullHole(conversation, head: head)
         case .mark(let conversation, let mark): return [.emit(.mark(conversation, mark))]
-        case .typing(let conversation, let user): return [.emit(.typing(conversation, user))]
+        case .typing(let conversation, let user, let thread):
+            return [.emit(.typing(conversation, user, thread: thread))]
         case .presence(let presence): return [.emit(.presence(presence))]
         default: return []
         }

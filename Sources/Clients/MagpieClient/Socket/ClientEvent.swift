@@ -21,7 +21,7 @@ package enum ClientEvent: Equatable, Sendable {
     /// A member's marks moved.
     case mark(ConversationID, MarkView)
     /// A member types.
-    case typing(ConversationID, UserID)
+    case typing(ConversationID, UserID, thread: EntrySequence? = nil)
     /// Someone came, went or is away.
     case presence(PresenceView)
 }

@@ -84,6 +84,9 @@ package struct DownwardReader: Sendable {
             return .closed(code)
         case 5: return .marks(try reader.readID(), try readMarks(&reader))
         case 6: return .typingInGroup(try reader.readID(), try reader.readID())
+        case 7:
+            return .typingInGroup(
+                try reader.readID(), try reader.readID(), thread: try reader.readAboveZero())
         default: throw invalid("kind of event", reader)
         }
     }

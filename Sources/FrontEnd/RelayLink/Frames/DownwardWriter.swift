@@ -89,7 +89,10 @@ package struct DownwardWriter {
                 writer.write(varint: mark.delivered)
                 writer.write(varint: mark.read)
             }
-        case .typingInGroup(let conversation, let user): writer.write(kind: 6, conversation, user)
+        case .typingInGroup(let conversation, let user, nil):
+            writer.write(kind: 6, conversation, user)
+        case .typingInGroup(let conversation, let user, let thread?):
+            writer.write(kind: 7, conversation, user, thread)
         case .deviceRevoked, .accountDisabled:
             preconditionFailure("the node ends such sockets itself, and says closed")
         }

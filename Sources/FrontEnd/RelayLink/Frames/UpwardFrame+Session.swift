@@ -30,7 +30,10 @@ extension UpwardFrame.Body {
         case .attach: self = .attach
         case .detach(let isClean): self = .detach(isClean: isClean)
         case .refreshPresence(let isActive): self = .refreshPresence(isActive: isActive)
-        case .typing(let conversation, _): self = .typing(conversation)
+        case .typing(let conversation, _, nil): self = .typing(conversation)
+        // A node of 0.5.0 refuses this request, where a new kind of frame would end its link.
+        case .typing(let conversation, _, let thread):
+            self.init(client: .typing(conversation, thread: thread))
         case .unwatch(let conversations, let users):
             self = .unwatch(conversations: conversations, users: users)
         case .missesProfiles(let sinceMs, _): self = .missesProfiles(sinceMs: sinceMs)
@@ -38,9 +41,9 @@ extension UpwardFrame.Body {
     }
 
     /// A socket without an identity may only prove one. Throws what the relay is to be answered.
-    func question(of identity: Identity?, _ limits: Limits) throws(ServiceError) -> SessionQuestion
+    func question(of identity: Identity?, _ request: ClientFrameBody?) throws(ServiceError)
+        -> SessionQuestion
     {
-        let request = try clientBody(limits)
         guard let identity else {
             guard case .auth(let proof, _) = request else { throw .socketEnded }
             return .authenticate(proof)
@@ -60,7 +63,8 @@ extension UpwardFrame.Body {
         }
     }
 
-    private func clientBody(_ limits: Limits) throws(ServiceError) -> ClientFrameBody? {
+    /// Nil unless it is a request.
+    func clientBody(_ limits: Limits) throws(ServiceError) -> ClientFrameBody? {
         guard case .request(let bytes) = self else { return nil }
         do { return try ClientFrameDecoder.decode(bytes, .binary, limits).body } catch {
             throw error.error

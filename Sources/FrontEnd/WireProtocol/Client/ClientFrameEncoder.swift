@@ -25,9 +25,10 @@ package enum ClientFrameEncoder {
                 return wire
             }
             return .mark(wire)
-        case .typing(let conversation):
+        case .typing(let conversation, let thread):
             var wire = WireTypingRequest()
             wire.conversation = conversation.description
+            wire.thread = thread ?? 0
             return .typing(wire)
         case .pull(let conversation, let anchor, let limit):
             return .pull(pull(conversation, anchor, limit))

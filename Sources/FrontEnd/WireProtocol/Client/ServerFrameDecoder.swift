@@ -55,7 +55,8 @@ package enum ServerFrameDecoder {
         case .typing(let typing):
             return .typing(
                 try FieldReader.identifier(typing.conversation, "typing.conversation"),
-                try FieldReader.identifier(typing.user, "typing.user"))
+                try FieldReader.identifier(typing.user, "typing.user"),
+                thread: typing.thread > 0 ? typing.thread : nil)
         case .presence(let presence): return .presence(try WireViews.presence(presence))
         case .user(let user): return .user(try WireViews.user(user))
         case .mine(let mine):

@@ -20,7 +20,7 @@ enum DirectDecoder<Scanner: FieldScanner & ~Escapable> {
             } else if scanner.isAt(WireField(7, "mark")) {
                 try set(&body, to: .mark(marks(&scanner, limits)))
             } else if scanner.isAt(WireField(8, "typing")) {
-                try set(&body, to: .typing(typing(&scanner)))
+                try set(&body, to: typing(&scanner))
             } else if scanner.isAt(WireField(11, "watch")) {
                 let (conversations, users) = try watched(&scanner, limits)
                 try set(&body, to: .watch(conversations: conversations, users: users))
@@ -129,14 +129,19 @@ enum DirectDecoder<Scanner: FieldScanner & ~Escapable> {
             keepsThreads: keepsThreads ?? false)
     }
 
-    private static func typing(_ scanner: inout Scanner) throws(Unusual) -> ConversationID {
-        var conversation: ConversationID?
+    private static func typing(_ scanner: inout Scanner) throws(Unusual) -> ClientFrameBody {
+        var (conversation, thread): (ConversationID?, EntrySequence?) = (nil, nil)
         try scanner.message(isOutermost: false) { scanner throws(Unusual) in
-            guard scanner.isAt(WireField(1, "conversation")) else { throw Unusual() }
-            try set(&conversation, to: identifier(&scanner))
+            if scanner.isAt(WireField(1, "conversation")) {
+                try set(&conversation, to: identifier(&scanner))
+            } else if scanner.isAt(WireField(2, "thread")) {
+                try set(&thread, to: scanner.number())
+            } else {
+                throw Unusual()
+            }
         }
-        guard let conversation else { throw Unusual() }
-        return conversation
+        guard let conversation, thread != 0 else { throw Unusual() }
+        return .typing(conversation, thread: thread)
     }
 
     private static func watched(_ scanner: inout Scanner, _ limits: Limits) throws(Unusual)

@@ -16,10 +16,11 @@ enum DirectEncoder<Fields: FieldWriter> {
                 message.reactions.isEmpty
             else { return false }
             write(WireField(6, "entry"), id: id, &out) { put(entry, message, &$0) }
-        case .typing(let conversation, let user):
+        case .typing(let conversation, let user, let thread):
             write(WireField(9, "typing"), id: id, &out) { out in
                 Fields.put(WireField(1, "conversation"), id: conversation, to: &out)
                 Fields.put(WireField(2, "user"), id: user, to: &out)
+                if let thread { Fields.put(WireField(3, "thread"), number: thread, to: &out) }
             }
         case .presence(let presence):
             write(WireField(10, "presence"), id: id, &out) { put(presence, &$0) }

@@ -114,7 +114,9 @@ package enum ClientFrameDecoder {
         case .auth(let auth): return try authBody(auth, limits)
         case .mark(let marks): return .mark(try markRequests(marks, limits))
         case .typing(let typing):
-            return .typing(try FieldReader.identifier(typing.conversation, "typing.conversation"))
+            return .typing(
+                try FieldReader.identifier(typing.conversation, "typing.conversation"),
+                thread: typing.thread > 0 ? typing.thread : nil)
         case .pull(let pull): return try pullBody(pull, limits)
         case .search(let search): return try searchBody(search)
         case .watch(let watch):

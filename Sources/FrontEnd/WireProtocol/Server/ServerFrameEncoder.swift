@@ -63,10 +63,11 @@ package enum ServerFrameEncoder {
             wire.delivered = mark.delivered
             wire.read = mark.read
             return .mark(wire)
-        case .typing(let conversation, let user):
+        case .typing(let conversation, let user, let thread):
             var wire = WireTyping()
             wire.conversation = conversation.description
             wire.user = user.description
+            wire.thread = thread ?? 0
             return .typing(wire)
         case .user(let user): return .user(writer.user(user))
         case .mine(let conversation, let own): return .mine(WireMine(own, in: conversation))

@@ -95,11 +95,11 @@ final class LiveLookUps: Sendable {
     /// is small. A busy node drops the notice. With `mayLookHere`, the caller looks by itself if
     /// the rows are few and in memory.
     func ifMayType(
-        _ user: UserID, in id: ConversationID, mayLookHere: Bool,
+        _ user: UserID, in id: ConversationID, isReply: Bool, mayLookHere: Bool,
         then next: @escaping @Sendable (Audience?) -> Void
     ) {
         @Sendable func audience(_ queries: Queries) throws -> Audience?? {
-            guard try queries.mayType(user, in: id) else { return nil }
+            guard try queries.mayType(user, in: id, isReply: isReply) else { return nil }
             return .some(try queries.smallAudience(of: id, asker: user))
         }
         @Sendable func show(_ audience: Audience??) {

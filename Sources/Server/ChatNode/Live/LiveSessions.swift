@@ -55,7 +55,8 @@ final class LiveSessions: Feature {
                 switchboard.hub.unwatch(endpoint, conversations: conversations, users: users)
                 switchboard.reviews.forget(endpoint, users: users)
             }
-        case .typing(let conversation, let identity): typing(conversation, by: identity)
+        case .typing(let conversation, let identity, let thread):
+            typing(conversation, thread, by: identity)
         case .missesProfiles(let sinceMs, let identity):
             lookUps.changedProfiles(since: sinceMs, for: identity.user) { [switchboard] users in
                 switchboard.tellProfiles(of: users, to: [identity.user])
@@ -65,13 +66,19 @@ final class LiveSessions: Feature {
 
     /// Tells the other members that the user types, on all nodes, unless the user says it too
     /// often.
-    func typing(_ id: ConversationID, by identity: Identity) {
+    func typing(_ id: ConversationID, _ thread: EntrySequence?, by identity: Identity) {
         guard quotas.admitsTyping(identity.user) else { return }
         let isKnown = shards.isKnownSignedIn(identity)
         let show: Answer<Void> = { [self] result in
             guard case .success = result else { return }
-            showTyping(id, identity.user, mayLookHere: isKnown)
-            store.cluster.tellAll(NodeFrame.typing(id, identity.user).encoded)
+            showTyping(id, identity.user, thread, mayLookHere: isKnown)
+            let (frame, cluster) = (
+                NodeFrame.typing(id, identity.user, thread: thread), store.cluster
+            )
+            for node in cluster.connected
+            where thread == nil || cluster.level(with: node).knowsTypingInThreads {
+                _ = cluster.send(frame.encoded(), to: node)
+            }
         }
         if isKnown { return show(.success(())) }
         shards.read(.slots([]), by: identity, show) { _ in }
@@ -81,11 +88,14 @@ final class LiveSessions: Feature {
     /// its source does that.
     ///
     /// - Parameter mayLookHere: the calling thread has time for a brief query. Consensus has none.
-    func showTyping(_ id: ConversationID, _ user: UserID, mayLookHere: Bool = false) {
+    func showTyping(
+        _ id: ConversationID, _ user: UserID, _ thread: EntrySequence?, mayLookHere: Bool = false
+    ) {
         guard shards.isLocal(shards.shard(of: id.slot)) else { return }
-        lookUps.ifMayType(user, in: id, mayLookHere: mayLookHere) { [switchboard] audience in
-            switchboard.type(id, user, audience)
-            switchboard.flow.subscribers.type(id, user, audience)
+        lookUps.ifMayType(user, in: id, isReply: thread != nil, mayLookHere: mayLookHere) {
+            [switchboard] audience in
+            switchboard.type(id, user, thread, audience)
+            switchboard.flow.subscribers.type(id, user, thread, audience)
         }
     }
 

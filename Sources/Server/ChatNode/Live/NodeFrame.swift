@@ -12,7 +12,7 @@ enum NodeFrame: Equatable, Sendable {
     case formationAsk
     case formation(Formation?)
     case presence([PresenceNote])
-    case typing(ConversationID, UserID)
+    case typing(ConversationID, UserID, thread: EntrySequence? = nil)
     /// Asks for ``leases(ring:_:)``.
     case leasesAsk
     /// All of the sender's sockets whose users the receiver owns in the ring with this tag.
@@ -48,8 +48,9 @@ enum NodeFrame: Equatable, Sendable {
         case .formationAsk: writer.write(frame: .formationAsk)
         case .formation(let formation): Self.write(formation, &writer)
         case .presence(let notes): writer.write(frame: .presence, with: notes)
-        case .typing(let conversation, let user):
+        case .typing(let conversation, let user, let thread):
             writer.write(frame: .typing, with: conversation, user)
+            if let thread { writer.write(varint: thread) }
         case .leasesAsk: writer.write(frame: .leasesAsk)
         case .leases(let ring, let notes):
             writer.write(frame: .leases)
@@ -69,7 +70,10 @@ enum NodeFrame: Equatable, Sendable {
             case .formationAsk: .formationAsk
             case .formation: .formation(try readFormation(&reader))
             case .presence: try reader.read(Self.presence)
-            case .typing: try reader.read(Self.typing)
+            case .typing:
+                .typing(
+                    try reader.readID(), try reader.readID(),
+                    thread: reader.remaining > 0 ? try reader.readAboveZero() : nil)
             case .leasesAsk: .leasesAsk
             case .leases: .leases(ring: try reader.readFixed(), try reader.read())
             case .subscribe: try reader.read(Self.subscribe)

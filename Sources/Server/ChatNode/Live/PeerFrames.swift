@@ -34,7 +34,8 @@ struct PeerFrames: Sendable {
             _ = cluster.send(NodeFrame.formation(formation).encoded(), to: node)
         case .formation: break
         case .presence, .leasesAsk, .leases, .subscribe, .views: live.take(frame, from: node)
-        case .typing(let conversation, let user): live.showTyping(conversation, user)
+        case .typing(let conversation, let user, let thread):
+            live.showTyping(conversation, user, thread)
         }
     }
 }

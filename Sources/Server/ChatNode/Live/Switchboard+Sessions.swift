@@ -84,10 +84,15 @@ extension Switchboard {
     }
 
     /// The members of a small conversation hear it, of a large one those who watch it.
-    func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
+    func type(
+        _ conversation: ConversationID, _ user: UserID, _ thread: EntrySequence?,
+        _ audience: Audience?
+    ) {
         let isPair = audience?.isPair == true
         let event = SharedEvent(
-            isPair ? .frame(.typing(conversation, user)) : .typingInGroup(conversation, user))
+            isPair
+                ? .frame(.typing(conversation, user, thread: thread))
+                : .typingInGroup(conversation, user, thread: thread))
         if let audience {
             hub.publish(event, to: audience.members, except: user)
         } else {

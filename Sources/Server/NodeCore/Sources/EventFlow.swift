@@ -14,7 +14,9 @@ package protocol EventAudience: AnyObject {
     /// Tells the node's workers of events that no replica here will apply.
     func noteRemote(_ events: [Event])
     func note(turn: Turn, of shard: ShardID)
-    func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?)
+    func type(
+        _ conversation: ConversationID, _ user: UserID, _ thread: EntrySequence?,
+        _ audience: Audience?)
     /// Events are lost.
     func noteMissed()
     func recheckAllWatches()

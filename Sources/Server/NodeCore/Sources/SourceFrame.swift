@@ -82,7 +82,7 @@ package enum NoteFromSource: SourceNote {
     /// No more of them come.
     case unsubscribed(ShardID)
     case applied(AppliedEntry)
-    case typing(ConversationID, UserID, Audience?)
+    case typing(ConversationID, UserID, Audience?, thread: EntrySequence? = nil)
     case result(number: UInt64, Result<CommandResult, ServiceError>)
     case reply(number: UInt64, Result<[UInt8], ServiceError>)
 
@@ -99,6 +99,11 @@ package enum NoteFromSource: SourceNote {
         case 6: self = .result(number: try reader.read(), .failure(try reader.read()))
         case 7: self = .reply(number: try reader.read(), .success(try reader.read()))
         case 8: self = .reply(number: try reader.read(), .failure(try reader.read()))
+        case 9:
+            self = .typing(
+                try reader.readID(), try reader.readID(),
+                try reader.readFlag() ? try reader.readAudience() : nil,
+                thread: try reader.readAboveZero())
         default: throw reader.unknown("note of a source")
         }
     }
@@ -108,8 +113,10 @@ package enum NoteFromSource: SourceNote {
         case .subscribed(let shard, let hasGap): writer.write(kind: 1, shard, hasGap)
         case .unsubscribed(let shard): writer.write(kind: 2, shard)
         case .applied(let entry): writer.write(kind: 3, entry)
-        case .typing(let conversation, let user, let audience):
+        case .typing(let conversation, let user, let audience, nil):
             writer.write(kind: 4, conversation, user, audience?.members)
+        case .typing(let conversation, let user, let audience, let thread?):
+            writer.write(kind: 9, conversation, user, audience?.members, thread)
         case .result(let number, .success(let result)): writer.write(kind: 5, number, result)
         case .result(let number, .failure(let error)): writer.write(kind: 6, number, error)
         case .reply(let number, .success(let bytes)): writer.write(kind: 7, number, bytes)

@@ -200,7 +200,8 @@ package final class Sources: @unchecked Sendable {
                 steer()
             case .applied(let entry):
                 if self.link(for: entry.shard) === link { flow?.take(remote: entry) }
-            case .typing(let id, let user, let audience): flow?.audience?.type(id, user, audience)
+            case .typing(let id, let user, let audience, let thread):
+                flow?.audience?.type(id, user, thread, audience)
             case .result(let number, let result): link.finish(command: number, result)
             case .reply(let number, let reply): link.finish(call: number, reply)
             }

@@ -113,12 +113,17 @@ package final class Subscribers: @unchecked Sendable {
     }
 
     /// Tells the subscribers of a conversation's shard that a user is typing.
-    package func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
+    package func type(
+        _ conversation: ConversationID, _ user: UserID, _ thread: EntrySequence?,
+        _ audience: Audience?
+    ) {
         for subscriber in subscribers
         where subscriber.shards[shards.shard(of: conversation.slot)] != nil {
+            let level = store.cluster.level(with: subscriber.end.node)
+            guard thread == nil || level.knowsTypingInThreads else { continue }
             let present = audience?.removing(user).narrowed(to: subscriber.online)
             if audience == nil || present != nil {
-                subscriber.end.say(.typing(conversation, user, present))
+                subscriber.end.say(.typing(conversation, user, present, thread: thread))
             }
         }
     }
