@@ -27,6 +27,8 @@ public final class ChatClient: Sendable {
     /// Reactions as they happen; the newest 4,096 are kept for one reader. They are not among the
     /// ``events``, since a new case would break programs that switch over those.
     public let reactions: AsyncStream<ChatReactionChange>
+    /// Who types where; the newest 256 notices are kept for one reader.
+    public let typists: AsyncStream<ChatTyping>
     /// What became of the changes that no call waits for: those that were enqueued, and those that
     /// an earlier run left in the outbox. The newest 65,536 are kept for one reader.
     public var deliveries: AsyncStream<ChatDelivery> { outbox.deliveries }
@@ -48,7 +50,7 @@ public final class ChatClient: Sendable {
     let api: APIClient
     private let router: NodeRouter
     let transfers: FileTransfers
-    private let connection: ClientConnection
+    let connection: ClientConnection
     private let outbox: Outbox
     private let outboxTask: Task<Void, Never>
     private let random: any RandomSource
@@ -72,6 +74,9 @@ public final class ChatClient: Sendable {
         let reacted = AsyncStream.makeStream(
             of: ChatReactionChange.self, bufferingPolicy: .bufferingNewest(4_096))
         reactions = reacted.stream
+        let typed = AsyncStream.makeStream(
+            of: ChatTyping.self, bufferingPolicy: .bufferingNewest(256))
+        typists = typed.stream
         encryption = makeEncryption(
             ClientParts(
                 user: user, api: api, token: currentToken, transfers: transfers, random: random,
@@ -84,6 +89,7 @@ public final class ChatClient: Sendable {
         finish = {
             if let listener { listener.close() } else { continuation.finish() }
             reacted.continuation.finish()
+            typed.continuation.finish()
         }
         connection = ClientConnection(
             addresses: entrance.addresses, trust: entrance.trust, token: answer.token,
@@ -99,6 +105,7 @@ public final class ChatClient: Sendable {
                 continuation.yield(event)
             }
             if let change = ChatReactionChange(event) { reacted.continuation.yield(change) }
+            if let typing = ChatTyping(event) { typed.continuation.yield(typing) }
         }
         outboxTask = outbox.start(
             user: user, store: entrance.store, records: records, connection: connection,
@@ -107,7 +114,10 @@ public final class ChatClient: Sendable {
             given: entrance.addresses, user: user, token: currentToken, router: router,
             connection: connection, on: entrance.loop, seed: random.word())
         await scout.start(answer, news: entrance.news.stream)
-        if answer.user.isBot { return }
+        if !answer.user.isBot { keepTokenFresh(entrance) }
+    }
+
+    private func keepTokenFresh(_ entrance: Entrance) {
         // A person's token lasts a day at least, so several attempts may fail.
         entrance.loop.scheduleRepeatedTask(initialDelay: .hours(4), delay: .hours(4)) {
             [weak self] timer in
@@ -248,22 +258,6 @@ public final class ChatClient: Sendable {
     private func create(_ change: ChangeRequest) async throws(ChatError) -> String {
         let view = try await ask(ConversationCalls.createConversation(change, nil)).view
         return view.state.conversation.description
-    }
-
-    /// A group's title, picture and description.
-    public func group(_ conversation: String) async throws(ChatError) -> ChatGroup {
-        let room: ConversationID = try id(conversation, "conversation")
-        return ChatGroup(try await ask(ConversationCalls.getConversation(room)))
-    }
-
-    /// Changes a group, as its admins and owners may; nil keeps and empty clears. `avatar` is the
-    /// blob id of one of the user's uploads.
-    public func updateGroup(
-        _ conversation: String, avatar: String? = nil, description: String? = nil
-    ) async throws(ChatError) {
-        let room: ConversationID = try id(conversation, "conversation")
-        let change = GroupProfile(avatar: avatar, description: description)
-        try await ask(ConversationCalls.updateConversation(room, .init(profile: change)))
     }
 
     /// The replies to a message, newest first. `cursor` is an earlier part's; `limit` is 1…100.
