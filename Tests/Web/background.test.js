@@ -44,6 +44,15 @@ test("a conversation is sent in order, up to an item that needs a page", async (
   assert.deepEqual(waiting(), ["page", "z"]);
 });
 
+test("unfollowing waits for a reply that only a page can send", async () => {
+  const server = await leave(async (page) => {
+    await page.send("page", "garden", { thread: 1 });
+    page.store.marks.change(page.garden, { root: 1, following: false });
+  });
+  await BackgroundSync.run(ADA.id);
+  assert.deepEqual(server.calls, []);
+});
+
 test("a long outbox takes a second sync", async () => {
   const server = await leaveTexts([..."abcdefghijklmnopqrstuv"]);
   assert.deepEqual([await BackgroundSync.run(ADA.id), waiting()], [true, ["u", "v"]]);

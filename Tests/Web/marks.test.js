@@ -142,3 +142,39 @@ test("mentions beyond the server's bound are counted as they are reached", async
   }
   assert.deepEqual([...counts.slice(0, 2), c.calls], [100, 100, 10]);
 });
+
+const FOLLOWING = "/v1/conversations/garden/threads/1";
+
+// Offline, the user does `steps` in the thread of message 1. Answers what the server then gets.
+async function arriving(...steps) {
+  const { server, page, c, marks } = await withFiveUnread();
+  const arrived = [];
+  const request = server.request.bind(server);
+  server.request = async (frame) => {
+    if (!frame.send) return request(frame);
+    await new Promise((end) => setTimeout(end, 300));
+    arrived.push("reply");
+    return request(frame);
+  };
+  server.intercept = (url, { method, body }) => {
+    if (method === "PATCH" && url.endsWith(FOLLOWING.slice(1)))
+      arrived.push(JSON.parse(body).following ? "follow" : "unfollow");
+  };
+  page.disconnect();
+  for (const step of steps) {
+    if (step === "reply") await page.send("Yes", "garden", { thread: 1 });
+    else marks.change(c, { root: 1, following: false });
+    await pass(200);
+  }
+  await page.connect();
+  for (let turn = 0; turn < 5; turn++) await pass(300);
+  return arrived;
+}
+
+test("unfollowing does not overtake a reply that waits", async () => {
+  assert.deepEqual(await arriving("reply", "unfollow"), ["reply", "unfollow"]);
+});
+
+test("a reply undoes an unfollowing that waits", async () => {
+  assert.deepEqual(await arriving("unfollow", "reply"), ["reply", "follow"]);
+});

@@ -6,7 +6,7 @@
 // refusal into words.
 import { hasWords, isIntact, isOvertaken, isPending, Sender } from "../data/sender.js";
 import { resultOf } from "../data/shelf.js";
-import { sendMark } from "../data/waiting.js";
+import { sendMark, waitsForReply } from "../data/waiting.js";
 
 const ITEMS_MAX = 20; // The rest of the budget is for the news.
 const MARKS_MAX = 10;
@@ -41,7 +41,7 @@ export class HttpOutbox extends Sender {
   async #sendMarks() {
     const { database, session } = this.#sync;
     const records = (await database.all("pushed")).filter(
-      ({ request, epoch }) => request && epoch === session.epoch,
+      (record) => record.request && record.epoch === session.epoch && !waitsForReply(record, this.items),
     );
     for (const record of records.slice(0, MARKS_MAX)) await this.#isolate(this.#sendMark(record));
     this.isCutShort ||= records.length > MARKS_MAX;

@@ -20,6 +20,7 @@ export class Outbox extends Sender {
   unshelved = new Set(); // The shelf does not have the items with these ids.
   retries = new Map(); // conversation → {failures, timer}
   watched = new Set(); // The server did not have these cancelled items when this connection asked.
+  isRestored = false; // The items of the shelf are here.
   writes = Promise.resolve();
   version; // Each write replaces this object.
   changes; // message/changes.js is here once it has loaded.
@@ -64,6 +65,7 @@ export class Outbox extends Sender {
     return this.queue(async () => {
       await access();
       this.shelf.tellTabs("outbox");
+      this.store.marks.waiting.send();
     });
   }
 
@@ -79,6 +81,8 @@ export class Outbox extends Sender {
     if (version !== this.version) return this.restore(); // this tab has changed something meanwhile
     const items = [...shelved, ...[...this.unshelved].map((id) => this.items.get(id))];
     this.setItems(items);
+    this.isRestored = true;
+    this.store.marks.waiting.send();
     const wanted = new Set(items.flatMap((item) => (item.isCancelled ? [] : item.files)));
     for (const id of this.uploads.keys()) if (!wanted.has(id)) this.dropUpload(id);
     this.store.changed();
@@ -122,7 +126,9 @@ export class Outbox extends Sender {
       files: uploads.map((upload) => upload.id),
       change,
       targetCid: c.history.find(change?.fields.target || body.replyTo)?.cid,
+      quotedThread: c.history.find(body.replyTo)?.thread, // The server puts the message there.
     };
+    this.store.marks.waiting.yieldToReply(c, body.thread || item.quotedThread);
     for (const upload of uploads) this.uploads.set(upload.id, upload);
     this.items.set(id, item);
     this.unshelved.add(id);

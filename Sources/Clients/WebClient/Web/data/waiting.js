@@ -13,6 +13,7 @@
 // by which the service worker can tell that it has not been restored since.
 import { ignoreExpected } from "./failure.js";
 import { isFinal } from "./retries.js";
+import { isPending } from "./sender.js";
 
 // The shelf's store for what the page and the service worker leave for each other.
 const STORE = "pushed";
@@ -25,6 +26,17 @@ function requestFor({ read, withThreads, root, following, mention }) {
 
 export const sendMark = (api, { change, request: { method, place, body } }, options) =>
   api.call(method, `v1/conversations/${change.conversation}/${place}`, body, options);
+
+// A reply makes its writer follow, so it must not overtake a later change of that. `items` is the
+// outbox. See `yieldToReply` for a change that is older than the reply.
+export const waitsForReply = ({ change: { conversation, root, following } }, items) =>
+  following !== undefined &&
+  [...items.values()].some(
+    (item) =>
+      item.conversation === conversation &&
+      (item.body.thread || item.quotedThread) === root &&
+      isPending(item),
+  );
 
 export class Waiting {
   #store;
@@ -55,6 +67,14 @@ export class Waiting {
     shelf.put(STORE, record);
   }
 
+  // The user replies in a thread, which undoes an unfollowing that still waits.
+  yieldToReply(c, root) {
+    const isUndone = ({ change }) =>
+      change.conversation === c.id && change.root === root && change.following === false;
+    if ([...this.#records.values()].some(isUndone))
+      this.#store.marks.change(c, { root, following: true });
+  }
+
   // Takes over what other tabs and earlier pages have left, and answers those changes.
   async restore() {
     const found = ((await this.#store.shelf.all(STORE)) || []).filter(
@@ -65,11 +85,14 @@ export class Waiting {
   }
 
   async send() {
-    const { link, retries } = this.#store;
+    const { link, retries, outbox } = this.#store;
     if (this.#isSending) return;
     this.#isSending = true;
     const failed = new Set();
-    const next = () => [...this.#records.values()].find((record) => !failed.has(record));
+    const isDue = (record) =>
+      !failed.has(record) &&
+      (outbox.isRestored ? !waitsForReply(record, outbox.items) : !("following" in record.change));
+    const next = () => [...this.#records.values()].find(isDue);
     for (let record = next(); record && link.isReady; record = next())
       if (!(await this.#sendOne(record))) failed.add(record);
     this.#isSending = false;
