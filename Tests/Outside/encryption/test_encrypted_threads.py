@@ -269,6 +269,8 @@ def test_the_push_of_a_reply_is_decrypted(serve: Serve, browser: Browser) -> Non
             f"{room}/{root}",
             "Bob: 🔒",
         )
+        assert push.notification["title"] == "Secret › 🔒"
         device.deliver(push, "Bob: Zinnia")
+        assert ["Secret › Flowers?", "Bob: Zinnia"] in device.notified()
         assert not device.errors
         device.context.close()

@@ -3,6 +3,7 @@
 // as a worker before version 147. The file lies here because a worker serves only its own folder.
 import "./files.js";
 import "./worker.js";
-import { decryptedBody } from "./encryption/push.js";
+import { decryptedBody, decryptedTitle } from "./encryption/push.js";
 
 self.decryptedBody = decryptedBody;
+self.decryptedTitle = decryptedTitle;

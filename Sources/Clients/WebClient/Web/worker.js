@@ -101,7 +101,8 @@ async function takeShare(request) {
 // ---- pushes ----
 
 // The entry stays on the user's shelf until a sync or a page has fetched its conversation.
-function shelve({ user, entry }, title) {
+function shelve({ user, entry }, shownTitle) {
+  const [title] = entry?.message?.thread ? shownTitle.split(" › ") : [shownTitle];
   return new LocalDatabase(user).borrow((database) =>
     database.transact(["pushed"], "readwrite", async ({ pushed }) => {
       pushed.put({ id: "last", atMs: Date.now() });
@@ -130,13 +131,15 @@ async function takePush({ title, body, tag: place, navigate, data }) {
   const seq = Number(navigate.match(/#.*\/(\d+)$/)?.[1]);
   const pages = await clients.matchAll({ type: "window" });
   const decrypted = await self.decryptedBody?.({ body, tag: conversation, data });
+  const named = await self.decryptedTitle?.({ title, tag: conversation, data });
   const standing = await registration.getNotifications();
   const tag = subject.isCall ? `${place}/call` : place;
   const told = standing.find(
     (one) => one.tag === tag && (one.data?.reaction ?? one.data?.seq) >= (data.reaction ?? seq),
   );
-  const shown = registration.showNotification(title, {
-    body: decrypted ?? (told && body.endsWith("🔒") ? told.body : body),
+  const isKept = (text) => told && text.endsWith("🔒");
+  const shown = registration.showNotification(named ?? (isKept(title) ? told.title : title), {
+    body: decrypted ?? (isKept(body) ? told.body : body),
     tag,
     navigate,
     renotify: !told,

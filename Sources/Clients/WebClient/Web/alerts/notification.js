@@ -1,9 +1,10 @@
 // A notification and its sound.
 import { targetOf } from "../data/entry.js";
-import { markExpected } from "../data/failure.js";
+import { ignoreExpected, markExpected } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
 import { taggedName } from "../data/users.js";
 import { messageLine } from "../message/summary.js";
+import { threadName } from "../message/thread.js";
 import { go, linkTo } from "../parts/address.js";
 
 const QUIET_MS = 2000; // between sounds
@@ -31,12 +32,22 @@ export async function showReaction(store, c, entry) {
   );
 }
 
-export function showMessage(store, c, entry) {
+// The title of a reply ends as that of its push does.
+async function threadOf(store, { history }, { thread }) {
+  if (!thread) return "";
+  if (history.peek(thread) === undefined) await history.fetch(thread).catch(ignoreExpected);
+  const root = history.peek(thread);
+  const isLocked = root?.message && !isVouchedFor(store, root);
+  return ` › ${isLocked ? "🔒" : threadName(store, root) || "…"}`;
+}
+
+export async function showMessage(store, c, entry) {
+  const thread = await threadOf(store, c, entry);
   const author = store.user(entry.from);
   const text = lineOf(store, entry);
   const hasSounded = sound();
   return show(
-    c.peer ? taggedName(author) : store.titleOf(c),
+    (c.peer ? taggedName(author) : store.titleOf(c)) + thread,
     c.isGroup ? `${taggedName(author)}: ${text}` : text,
     { ...entry, isCall: store.callsMe(entry) },
     hasSounded || !preferences.sounds,

@@ -41,7 +41,8 @@ export class HttpOutbox extends Sender {
   async #sendMarks() {
     const { database, session } = this.#sync;
     const records = (await database.all("pushed")).filter(
-      (record) => record.request && record.epoch === session.epoch && !waitsForReply(record, this.items),
+      (record) =>
+        record.request && record.epoch === session.epoch && !waitsForReply(record, this.items),
     );
     for (const record of records.slice(0, MARKS_MAX)) await this.#isolate(this.#sendMark(record));
     this.isCutShort ||= records.length > MARKS_MAX;

@@ -184,6 +184,7 @@ function group(store, c, invited) {
     c.openHistory,
     c.openPast,
     c.adminsOnly,
+    c.membersReply,
     c.isEncrypted,
     c.memberCount,
     store.account.mayInvite,

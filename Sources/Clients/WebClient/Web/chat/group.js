@@ -132,6 +132,7 @@ function switches(store, c) {
         t("openTheHistory"),
       ),
     setting("adminsOnly", t("onlyAdminsWrite"), t("adminsOnlyNote")),
+    c.adminsOnly && setting("membersReply", t("membersReply"), t("membersReplyNote")),
   );
 }
 

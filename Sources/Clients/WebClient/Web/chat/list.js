@@ -199,7 +199,7 @@ export class List {
         ...item.body,
         media: [...(item.body.media || []), ...store.outbox.uploadsOf(item)],
       });
-    if (c.typing.size && store.link.isReady) return ["typing", "", typingText(store, c)];
+    if (c.typists().length && store.link.isReady) return ["typing", "", typingText(store, c)];
     if (item?.error) return ["bad", t("notSent"), itemLine];
     if (item && store.screens?.whyWaiting(c)) return ["draft", t("notSent"), itemLine];
     if (c.id !== this.selected && !c.left && c.draft.text.trim())

@@ -1,6 +1,7 @@
 // The pages of the panel: details, a thread, the messages that quote one, pinned messages, pictures
 // and files.
 import { messagePart } from "../message/message.js";
+import { threadLookOf } from "../message/thread.js";
 import { arrange, el } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 import { ThreadPage } from "../threads/page.js";
@@ -14,7 +15,12 @@ function messagesPart(store, entries) {
     messagePart(
       store,
       { ...entry, message: { ...entry.message, replyTo: 0, reactions: [] } },
-      { isFirst: true, isNamed: entry.from !== store.me.id, hidesTime: true },
+      {
+        isFirst: true,
+        isNamed: entry.from !== store.me.id,
+        hidesTime: true,
+        thread: entry.thread > 0 && threadLookOf(store, store.at(entry.conversation), entry),
+      },
     ),
   ]);
   return {

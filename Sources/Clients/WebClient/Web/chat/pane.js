@@ -198,7 +198,7 @@ export class Pane {
     const { store } = this;
     const face = store.faceOf(c);
     const state = store.stateOf(c.peer);
-    const isTyping = store.link.isReady && c.typing.size > 0;
+    const isTyping = store.link.isReady && c.typists().length > 0;
     const here =
       c.isGroup && !c.left && store.link.isReady
         ? c.members

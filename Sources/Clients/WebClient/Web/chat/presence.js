@@ -12,6 +12,9 @@ export function presenceText(store, id) {
 }
 
 export function typingText(store, c) {
-  const names = [...c.typing.keys()].slice(0, TYPISTS).map((id) => store.name(id));
+  const names = c
+    .typists()
+    .slice(0, TYPISTS)
+    .map((id) => store.name(id));
   return c.peer ? t("typing") : t("areTyping", { names: listed(names), count: names.length });
 }

@@ -227,16 +227,11 @@ function unsentIn(store, c) {
     }));
 }
 
-function endParts(store, c, last) {
-  const writer = c.typing.size > 0 && store.user([...c.typing.keys()][0]);
-  return [
-    ...unsentIn(store, c).map((item, index) =>
-      pendingPart(
-        store,
-        item,
-        index === 0 && beginsRun({ from: store.me.id, atMs: item.order }, last),
-      ),
-    ),
+// The dots at the end of the conversation, or of the thread of `root`.
+export function typingPart(store, c, root) {
+  const [typist] = c.typists(root);
+  const writer = typist && store.user(typist);
+  return (
     writer && {
       key: "typing",
       look: writer,
@@ -247,6 +242,19 @@ function endParts(store, c, last) {
           c.isGroup && avatar(writer),
           el("div", { class: "bubble" }, dots()),
         ),
-    },
+    }
+  );
+}
+
+function endParts(store, c, last) {
+  return [
+    ...unsentIn(store, c).map((item, index) =>
+      pendingPart(
+        store,
+        item,
+        index === 0 && beginsRun({ from: store.me.id, atMs: item.order }, last),
+      ),
+    ),
+    typingPart(store, c),
   ];
 }

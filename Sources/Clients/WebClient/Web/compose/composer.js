@@ -92,6 +92,7 @@ export class Composer {
     this.recording?.setAside();
     this.completion?.hide();
     this.thread = thread;
+    this.typedAt = -Infinity;
     if (!this.c) return;
     this.open(this.c);
     this.paint();
@@ -104,7 +105,7 @@ export class Composer {
     const reason = store.whyReadOnly(c);
     this.isCovered = isCovered;
     this.thread?.check();
-    $("composer").hidden = Boolean(reason) || isCovered;
+    $("composer").hidden = Boolean(store.whyReadOnly(c, this.thread)) || isCovered;
     $("read-only").hidden = !reason;
     const unblock = () =>
       textButton(t("unblock"), () => store.relations.set("blocks", c.peer, false));
@@ -204,7 +205,7 @@ export class Composer {
     this.checkMentions(box.value);
     if (this.editing || !box.value || now - this.typedAt < TYPING_MS) return;
     this.typedAt = now;
-    this.store.link.tell({ typing: { conversation: c.id } });
+    this.store.link.tell({ typing: { conversation: c.id, thread: this.thread?.root } });
   }
 
   async complete() {

@@ -35,6 +35,10 @@ export class ThreadBox {
   }
 
   get #mayWrite() {
+    return !this.#pane.store.whyReadOnly(this.#c, true);
+  }
+
+  get #mayWriteOutside() {
     return !this.#pane.store.whyReadOnly(this.#c);
   }
 
@@ -47,7 +51,8 @@ export class ThreadBox {
   // What a send needs to become a reply.
   get fields() {
     const threadCid = this.#c.history.find(this.root)?.cid;
-    return { thread: this.root, threadCid, alsoInConversation: this.#also.control.checked };
+    const alsoInConversation = this.#also.control.checked && this.#mayWriteOutside;
+    return { thread: this.root, threadCid, alsoInConversation };
   }
 
   sent() {
@@ -64,7 +69,7 @@ export class ThreadBox {
     say(this.#inPane, this.#c.draft.text.trim().slice(0, 200) || t("message"));
     say(this.#inPanel, this.desk.draft.text.trim().slice(0, 200) || t("writeAReply"));
     this.#inPanel.hidden = this.#isLent || !this.#mayWrite;
-    this.#also.hidden = !this.#mayWrite;
+    this.#inPane.hidden = this.#also.hidden = !this.#mayWriteOutside;
     this.#also.control.disabled = Boolean(this.desk.edit);
   }
 

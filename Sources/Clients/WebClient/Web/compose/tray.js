@@ -73,7 +73,11 @@ export class Tray {
   }
 
   get isOpen() {
-    return Boolean(this.c) && !this.store.whyReadOnly(this.c) && !openDialogs().length;
+    return (
+      Boolean(this.c) &&
+      !this.store.whyReadOnly(this.c, this.desk !== this.c) &&
+      !openDialogs().length
+    );
   }
 
   // Spreadsheets and word processors add a picture of the text that was copied. File managers add

@@ -17,6 +17,7 @@ const SETTINGS = {
   openPast: false,
   open: false,
   adminsOnly: false,
+  membersReply: false,
 };
 
 export class Conversation {
@@ -57,7 +58,7 @@ export class Conversation {
   filesExpiredSeq; // Files up to this seq are gone.
 
   // These exist only in the client.
-  typing = new Map(); // user → the timer that ends their typing
+  #typing = new Map(); // user → {thread, timer}, and the timer ends their typing
   writers = new Set();
   draft;
   formerDraft;
@@ -396,17 +397,19 @@ export class Conversation {
     this.last = entry;
   }
 
-  startsTyping(user) {
-    clearTimeout(this.typing.get(user));
-    this.typing.set(
-      user,
-      setTimeout(() => this.stopsTyping(user), TYPING_MS),
-    );
+  // Who types in the thread of a root, or without one in the conversation itself.
+  typists(root = 0) {
+    return [...this.#typing].flatMap(([user, { thread }]) => (thread === root ? user : []));
+  }
+
+  startsTyping(user, thread) {
+    clearTimeout(this.#typing.get(user)?.timer);
+    this.#typing.set(user, { thread, timer: setTimeout(() => this.stopsTyping(user), TYPING_MS) });
     this.store.changed();
   }
 
   stopsTyping(user) {
-    clearTimeout(this.typing.get(user));
-    if (this.typing.delete(user)) this.store.changed();
+    clearTimeout(this.#typing.get(user)?.timer);
+    if (this.#typing.delete(user)) this.store.changed();
   }
 }

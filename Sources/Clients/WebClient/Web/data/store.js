@@ -177,10 +177,12 @@ export class Store extends EventTarget {
         };
   }
 
-  // Why the user cannot write there; "" if they can, as far as they may know.
-  whyReadOnly(c) {
+  // Why the user cannot write there; "" if they can, as far as they may know. `isReply` is for
+  // a message that only its thread shows.
+  whyReadOnly(c, isReply) {
     if (c.left) return t("noLongerMember");
-    if (c.adminsOnly && !c.isAdmin) return t("onlyAdminsCanWrite");
+    if (c.adminsOnly && !c.isAdmin && !(isReply && c.membersReply))
+      return c.membersReply ? t("onlyRepliesHere") : t("onlyAdminsCanWrite");
     if (c.peer && this.user(c.peer).deleted) return t("thisAccountWasDeleted");
     return this.relations.blocked.has(c.peer) ? t("youHaveBlocked", { name: this.titleOf(c) }) : "";
   }
@@ -523,7 +525,7 @@ export class Store extends EventTarget {
     else if (relation) this.relations.take(relation);
     else if (presence) this.users.takePresence(presence);
     else if (typing && typing.user !== this.me.id)
-      this.at(typing.conversation).startsTyping(typing.user);
+      this.at(typing.conversation).startsTyping(typing.user, number(typing.thread));
     this.changed();
   }
 

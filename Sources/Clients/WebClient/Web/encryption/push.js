@@ -3,6 +3,7 @@
 import { ignoreExpected } from "../data/failure.js";
 import { resultOf } from "../data/shelf.js";
 import { lineOf } from "../message/markup.js";
+import { firstWords } from "../threads/words.js";
 import { shownMedia } from "./media.js";
 import { hashOf, openMessage } from "./message.js";
 import { fromBase64 } from "./primitives.js";
@@ -26,16 +27,31 @@ function summaryOf(text, [file]) {
   return file.type.startsWith("audio/") ? "🎤" : `📎 ${file.name}`.trim();
 }
 
-async function textOf(user, entry) {
+async function contentOf(user, entry) {
   const bytes = fromBase64(entry.message.encrypted);
   const hash = hashOf(bytes);
   const [held, pin] = await remembered(user, entry);
   const keyEpoch = held?.keyEpochs.find((one) => one.hash === hash);
   // A notification has no room for the mark "Sent with other keys".
   const isPinned = pin && keyEpoch?.members[entry.from] === pin.identity;
-  if (!isPinned || !keyEpoch.key) return "";
-  const content = await openMessage(bytes, keyEpoch, entry.from, entry.cid);
-  return summaryOf(content.text, shownMedia(content.media, entry.message.media));
+  if (!isPinned || !keyEpoch.key) return;
+  return openMessage(bytes, keyEpoch, entry.from, entry.cid);
+}
+
+async function textOf(user, entry) {
+  const content = await contentOf(user, entry);
+  return content && summaryOf(content.text, shownMedia(content.media, entry.message.media));
+}
+
+// Answers the title with the first words of the reply's thread in place of the lock, or nothing.
+// The server could send another root, so it must be the one that the reply's content names.
+export async function decryptedTitle({ title, tag, data: { user, entry, root } }) {
+  const isSealed = (one) => one?.message?.encrypted && one.conversation === tag;
+  if (!isSealed(entry) || !isSealed(root) || !title.endsWith(LOCK)) return;
+  const { thread, threadCid } = (await contentOf(user, entry).catch(ignoreExpected)) ?? {};
+  if (Number(thread) !== Number(root.seq) || (threadCid && threadCid !== root.cid)) return;
+  const text = await textOf(user, root).catch(ignoreExpected);
+  return text ? title.slice(0, -LOCK.length) + firstWords(text) : undefined;
 }
 
 // Answers the notification's body with the text in place of the lock, or nothing. In a group the

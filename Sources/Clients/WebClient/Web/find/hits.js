@@ -5,6 +5,7 @@ import { taggedName } from "../data/users.js";
 import { kindOf } from "../message/attachment.js";
 import { messageLine } from "../message/summary.js";
 import { wholeLine } from "../message/text.js";
+import { threadLabel } from "../message/thread.js";
 import { go } from "../parts/address.js";
 import { avatar, handleOf } from "../parts/controls.js";
 import { el, icon, marked, plain } from "../parts/dom.js";
@@ -138,7 +139,8 @@ export function messageHit(store, { key, entry, snippet, highlights }) {
   const isMine = entry.from === store.me.id;
   const when = whenOf(entry.atMs);
   const place = c.kind && (isMine || !c.peer) && t("inPlace", { name: store.titleOf(c) });
-  const where = [place, entry.isHidden && t("inAThread")].filter(Boolean).join(" · ");
+  const thread = entry.thread > 0 && threadLabel(store, entry);
+  const where = [place, thread].filter(Boolean).join(" · ");
   return {
     key,
     kind: "message",

@@ -67,7 +67,7 @@ const unreadIn = ({ threads }, root) => (threads.follows(root) ? threads.countsI
 function rowPart(store, c, entry, isSaved) {
   const unsave = () => store.setMine(c, { unsave: [entry.seq] });
   const isReply = !isSaved && entry.message.replyTo > 0 && t("isReply");
-  const first = entry.isHidden ? c.history.peek(entry.thread) : undefined;
+  const first = entry.thread ? c.history.peek(entry.thread) : undefined;
   return nested(entry.seq, () => el("li"), [
     linkPart(store, entry, {
       href: addressOf(c.id, entry.seq),

@@ -75,7 +75,7 @@ export class Actions {
           tool("react", t("react"), (place) =>
             showBox(place, el("div", { class: "menu slim" }, this.quick(node.entry, place))),
           ),
-        !this.store.whyReadOnly(c) &&
+        !this.store.whyReadOnly(c, this.pane.isThread) &&
           tool("reply", t("reply"), () => this.pane.composer.replyTo(node.entry)),
         this.threadAction(node.entry) &&
           tool("thread", t("replyInThread"), this.threadAction(node.entry).run),
@@ -160,7 +160,7 @@ export class Actions {
     const mayBegin = !pane.isThread && !entry.message.threadMismatch;
     return (
       mayBegin &&
-      !store.whyReadOnly(pane.current) && {
+      !store.whyReadOnly(pane.current, true) && {
         icon: "thread",
         label: t("replyInThread"),
         key: "T",
@@ -182,7 +182,7 @@ export class Actions {
     const { text, erased } = message;
     const author = store.user(entry.from);
     const isMine = entry.from === store.me.id;
-    const mayWrite = !store.whyReadOnly(c);
+    const mayWrite = !store.whyReadOnly(c, pane.isThread);
     const isPinned = entry.isPinned ?? c.pins.includes(seq);
     const isSaved = c.mine.saved?.includes(String(seq));
     const mayBar =
@@ -271,7 +271,7 @@ export class Actions {
       LINE,
       isMine &&
         isEditable(c, message) &&
-        mayWrite && {
+        !store.whyReadOnly(c, entry.isHidden) && {
           icon: "edit",
           label: t("edit"),
           key: "E",

@@ -62,7 +62,8 @@ function retentionText({ text, files, exempt }, from, by) {
   return t("eventRetention", { by, text: chosen(text), files: chosen(files) });
 }
 
-function changesOf({ title, description, avatar, open, openHistory, openPast, adminsOnly }, by) {
+function changesOf(settings, by) {
+  const { title, description, avatar, open, openHistory, openPast, adminsOnly } = settings;
   const either = (value, yes, no) => value !== undefined && (value ? yes : no);
   return [
     title && t("eventTitle", { by, title }),
@@ -74,6 +75,7 @@ function changesOf({ title, description, avatar, open, openHistory, openPast, ad
       !openPast &&
       either(openHistory, t("eventHistoryOpened", { by }), t("eventHistoryClosed", { by })),
     either(adminsOnly, t("eventAdminsOnly", { by }), t("eventAllWrite", { by })),
+    either(settings.membersReply, t("eventMembersReply", { by }), t("eventNoReplies", { by })),
   ].filter(Boolean);
 }
 

@@ -86,7 +86,7 @@ export function followSwipe(store, pane, node, start) {
   const c = pane.current;
   const mayReply = () =>
     c === pane.current &&
-    !store.whyReadOnly(c) &&
+    !store.whyReadOnly(c, pane.isThread) &&
     !node.entry.message.erased &&
     !pane.selection.isOn;
   if (

@@ -4,9 +4,26 @@ import { avatar, button } from "../parts/controls.js";
 import { classes, el, icon, refill } from "../parts/dom.js";
 import { whenOf } from "../parts/times.js";
 import { bounded, t } from "../parts/words.js";
+import { firstWords } from "../threads/words.js";
+import { messageLine } from "./summary.js";
 
 export const rootlessText = (c, root) =>
   root <= c.expiredSeq ? t("rootHasExpired") : t("rootIsUnreadable");
+
+// The first words of a thread's root, or "" if there are none that the user is to see.
+export function threadName(store, root) {
+  const { from, message } = root ?? {};
+  const isHidden = !message || message.erased || store.relations.blocked.has(from);
+  if (isHidden || (message.encrypted && message.state !== "open")) return "";
+  return firstWords(messageLine(store, message, store.user(from)));
+}
+
+export const inThreadText = (words) =>
+  words ? t("inThread", { words: `\u2068${words}\u2069` }) : t("inAThread");
+
+// Says in which thread a reply stands, wherever it is shown outside the panel.
+export const threadLabel = (store, { conversation, thread }) =>
+  inThreadText(threadName(store, store.at(conversation).history.peek(thread)));
 
 export const repliesText = (c, root, count) =>
   t("replyCount", { count: c.threads.at(root)?.isBounded ? bounded(count) : count });
@@ -32,7 +49,7 @@ export function threadLook(store, c, root) {
 // The same for any message of the conversation. A reply leads to its place in the thread.
 export const threadLookOf = (store, c, entry) =>
   isInThread(entry)
-    ? { root: entry.thread, seq: entry.seq, words: t("inAThread") }
+    ? { root: entry.thread, seq: entry.seq, words: threadLabel(store, entry) }
     : threadLook(store, c, entry.seq);
 
 const badge = (kind, ariaLabel, content) =>

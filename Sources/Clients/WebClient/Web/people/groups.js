@@ -1,5 +1,6 @@
 // Open groups: finding one, reading in it, joining it.
 import { entryOf } from "../data/entry.js";
+import { inThreadText, threadName } from "../message/thread.js";
 import { beginsRun, messageNode } from "../message/message.js";
 import { avatar, head, row, tag, textButton } from "../parts/controls.js";
 import { ask, closeDialogs, tell } from "../parts/dialog.js";
@@ -81,7 +82,14 @@ function excerpt(store, entries, linked) {
           isFirst,
           isNamed: isFirst,
           original,
-          tag: thread && t("inAThread"),
+          tag:
+            thread &&
+            inThreadText(
+              threadName(
+                store,
+                messages.find(({ seq }) => seq === thread),
+              ),
+            ),
         }),
       ];
     }),

@@ -117,7 +117,14 @@ export async function report(store, user, entry) {
   const isCopied = quote ? quote.question : entry;
   ask(
     entry ? t("reportThisMessage") : t("reportQuestion", { name: user.displayName }),
-    [effect, entry && quoted(store, entry), quote?.question, isCopied && t("reportCopy"), reason],
+    [
+      effect,
+      entry && t("reportPlace"),
+      entry && quoted(store, entry),
+      quote?.question,
+      isCopied && t("reportCopy"),
+      reason,
+    ],
     async () => {
       await store.api.call("POST", "v1/reports", {
         user: user.id,

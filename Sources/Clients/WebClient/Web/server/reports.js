@@ -3,6 +3,8 @@ import { entryOf } from "../data/entry.js";
 import { copyOf } from "../message/copy.js";
 import { messageNode } from "../message/message.js";
 import { quoted } from "../message/summary.js";
+import { lineOf } from "../message/markup.js";
+import { inThreadText } from "../message/thread.js";
 import { personHead, textButton } from "../parts/controls.js";
 import { toast, warn } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
@@ -15,11 +17,21 @@ import { showAccount } from "./accounts.js";
 // The message as it is now.
 function present(store, user, entry) {
   if (entry.message.encrypted) return el("p", { class: "soft" }, t("encryptedMessage"));
+  // Only a member could load what a reply quotes.
+  const shown = entry.thread ? { ...entry, message: { ...entry.message, replyTo: 0 } } : entry;
   return el(
     "div",
     { class: "log two" },
-    messageNode(store, entry, { author: user, isFirst: true }),
+    messageNode(store, shown, { author: user, isFirst: true }),
   );
+}
+
+function placeOf({ group, threadWords = "" }, { thread }) {
+  const words = [
+    group && t("inPlace", { name: `\u2068${group}\u2069` }),
+    thread && inThreadText(lineOf(threadWords)),
+  ].filter(Boolean);
+  return words.length > 0 && el("small", { class: "place" }, words.join(" · "));
 }
 
 // The report's copy, unless the message still says the same.
@@ -65,6 +77,7 @@ function reportRow(store, report, changed) {
     ),
     reason && el("small", {}, t("reportersReason")),
     reason && el("p", { class: "notice text", dir: "auto" }, reason),
+    entry && placeOf(report, entry),
     entry && present(store, user, entry),
     ...kept(report, entry),
     el(

@@ -1,5 +1,5 @@
 // What stands in the panel of a thread, as parts for `arrange`.
-import { dayPart, freshPart } from "../chat/timeline.js";
+import { dayPart, freshPart, typingPart } from "../chat/timeline.js";
 import { beginsRun, messagePart } from "../message/message.js";
 import { pendingPart } from "../message/pending.js";
 import { repliesText, rootlessText } from "../message/thread.js";
@@ -76,5 +76,6 @@ export function threadParts(store, c, replies, fresh) {
     ...waiting.map((item, index) =>
       pendingPart(store, { ...item, body: unquoted(item.body, root) }, index === 0),
     ),
+    !moreAfter && typingPart(store, c, root),
   ];
 }

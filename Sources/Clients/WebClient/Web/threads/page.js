@@ -2,6 +2,7 @@
 // rules are those of chat/log.js.
 import { ThreadBox } from "../compose/thread.js";
 import { listenToMessages } from "../message/gestures.js";
+import { threadName } from "../message/thread.js";
 import { button } from "../parts/controls.js";
 import { tell } from "../parts/dialog.js";
 import { $, arrange, el, hasKeyboard, icon, isLookedAt, refill, say } from "../parts/dom.js";
@@ -25,6 +26,7 @@ export class ThreadPage {
   #box;
   #log = el("div", { class: "log thread", role: "group", ariaLabel: t("messages"), tabIndex: 0 });
   #follow = button({ class: "chip follow" }, () => this.#toggleFollowing());
+  #name = el("bdi", { class: "name" });
   #where = el("small", { class: "where cut", dir: "auto" });
   #count = el("span", { class: "count" });
   #down = button(
@@ -89,7 +91,8 @@ export class ThreadPage {
 
   paint(node) {
     arrange(node, [{ key: "thread", make: () => this.#log }]);
-    if (!this.#where.isConnected) $("details-title").append(this.#where);
+    if (!this.#where.isConnected) $("details-title").append(" ", this.#name, this.#where);
+    say(this.#name, threadName(this.#store, this.#c.history.peek(this.#root)));
     say(this.#where, this.#store.titleOf(this.#c));
     this.#paintFollowing();
     this.#box.paint();

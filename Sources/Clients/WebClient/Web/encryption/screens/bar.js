@@ -137,7 +137,7 @@ export class Bar {
     const store = this.#store;
     const { encryption } = store;
     if (c.left) return null;
-    const mayWrite = !store.whyReadOnly(c);
+    const mayWrite = !store.whyReadOnly(c, true);
     const questions = encryption.questionsOf(c);
     // Turning encryption on asks about changed keys. Its dialog shows any other obstacle.
     if (["plain", "undone"].includes(encryption.stateOf(c))) {
