@@ -17,6 +17,12 @@ EXAMPLES = [
     ("en", "deployed the fix", ["deploy fix"]),
     ("de-CH, en;q=0.8", "Die Rechnung von Müller", ["Rechnungen", "Mueller"]),
     ("ru", "Я живу в Москве", ["Москва"]),
+    ("ro", "el plătește", ["plătesc"]),
+    ("ro", "voi LUCRAȚI", ["lucrează"]),
+    ("ro", "ea lucrează", ["lucrați", "lucraţi"]),
+    ("tr", "IŞIKLAR açık", ["ışık "]),
+    ("tr", "bir ışık", ["IŞIKLAR"]),
+    ("tr", "ALBÜMDEKİ", ["albüm "]),
     ("EN", "The Wi-Fi is down", ["wifi"]),
     ("ja", "会議の資料", ["会議資料"]),
 ]

@@ -42,6 +42,23 @@ struct Language: Sendable {
             Language("yi", slack: 1, front: 0xD6...0xD7),
         ].map { ($0.code, $0) })
 
+    /// Further spellings to stem, if a word in lower case lacks letters that the stemmer needs.
+    func respellings(of word: [UInt8]) -> [[UInt8]] {
+        func spelled(_ changes: KeyValuePairs<String, String>) -> [UInt8] {
+            changes.reduce(word) { $0.replacing($1.key.utf8, with: $1.value.utf8) }
+        }
+        switch code {
+        case "ro":
+            // Before Snowball 3, the stemmer knows only the outdated letters with a cedilla.
+            return [spelled(["ș": "ş", "ț": "ţ"])].filter { $0 != word }
+        case "tr":
+            // İ in lower case is i with one more dot. An i may have been I, the capital of ı.
+            return [spelled(["i\u{307}": "i"]), spelled(["i": "ı", "ı\u{307}": "i"])]
+                .filter { $0 != word }
+        default: return []
+        }
+    }
+
     /// The beginnings of the words that have this stem, which is that of `word`. Both are folded.
     func roots(of stem: [UInt8], word: [UInt8]) -> [[UInt8]] {
         var roots = [stem]

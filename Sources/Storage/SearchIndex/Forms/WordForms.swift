@@ -32,7 +32,8 @@ package struct WordForms: Equatable, Sendable {
         for language in languages where isWord {
             var found = Stems(language: language)
             let stemmer = Stemmer(language)
-            for spelling in plain + (word.written == term ? [] : [word.written]) {
+            let spellings = plain + (word.written == term ? [] : [word.written])
+            for spelling in spellings + language.respellings(of: word.written) {
                 guard let stem = tokenizer.fold(stemmer.stem(spelling)), !found.stems.contains(stem)
                 else { continue }
                 found.stems.append(stem)
@@ -90,7 +91,7 @@ struct FormMatcher: ~Copyable {
         if word.written != word.folded { spellings.append(word.written) }
         if stemmers.isEmpty { stemmers = forms.stems.map { Stemmer($0.language) } }
         for (stemmer, wanted) in zip(stemmers, forms.stems) {
-            for spelling in spellings {
+            for spelling in spellings + wanted.language.respellings(of: word.written) {
                 work += Self.stemWork
                 if let stem = tokenizer.fold(stemmer.stem(spelling)), wanted.stems.contains(stem) {
                     return true

@@ -102,6 +102,8 @@ struct FormsTests {
             ("fr", "aimer ", "elle est [aimée]"), ("fr", "cheval ", "les [chevaux]"),
             ("es", "canciones", "una [canción]"), ("ru", "Москва", "в [Москве]"),
             ("nb", "huset ", "et [hus]"), ("id", "ajar ", "[pelajaran]"),
+            ("ro", "plătesc ", "el [plătește]"), ("ro", "lucrați ", "ea [lucrează]"),
+            ("tr", "ışık ", "[IŞIKLAR] açık"), ("tr", "albüm ", "[ALBÜMDEKİ]"),
             ("en", "wifi", "[Wi-Fi] is down"), ("en", "wi-fi", "the [wifi]"),
             ("de", "wifi ", "[Wi-Fi]-Router"), ("en", "e-mails", "an [email]"),
             ("en", "1000000 ", "costs [1,000,000].50"), ("de", "1.000", "nur [1000]"),
