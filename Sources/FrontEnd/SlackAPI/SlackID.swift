@@ -4,6 +4,8 @@ import ChatModel
 /// Slack's spelling of identifiers and of messages' times.
 enum SlackID {
     static let team = "T00000001"
+    /// The author of Slack's tombstones.
+    static let slackbot = "USLACKBOT"
 
     static func user(_ id: UserID) -> String { spell("U", id) }
     static func bot(_ id: UserID) -> String { spell("B", id) }

@@ -70,6 +70,7 @@ struct SlackObjects: Sendable {
     }
 
     func message(_ message: BotMessage, in conversation: ConversationID) -> Fields {
+        if message.message.isErased { return tombstone(message) }
         let (author, stamp) = (SlackID.user(message.author.id), message.stamp)
         let files = message.message.content.media.map {
             file($0, in: .message(conversation, stamp.seq))
@@ -92,17 +93,26 @@ struct SlackObjects: Sendable {
         ])
     }
 
+    private func tombstone(_ root: BotMessage) -> Fields {
+        thread(of: root).with([
+            "type": "message", "subtype": "tombstone", "hidden": true, "user": SlackID.slackbot,
+            "text": "This message was deleted.", "ts": SlackID.timestamp(root.stamp),
+        ])
+    }
+
     private func thread(of message: BotMessage) -> Fields {
         if let replies = message.replies {
             return [
                 "thread_ts": SlackID.timestamp(message.stamp), "reply_count": replies.count,
                 "latest_reply": SlackID.timestamp(replies.latest),
                 "reply_users": replies.writers.map(SlackID.user),
+                "reply_users_count": replies.writerCount,
             ]
         }
         guard let root = message.root else { return [:] }
         return [
             "thread_ts": SlackID.timestamp(root),
+            "parent_user_id": message.rootAuthor.map(SlackID.user) ?? SlackID.slackbot,
             "subtype": message.isOnlyInThread ? nil : "thread_broadcast",
         ]
     }

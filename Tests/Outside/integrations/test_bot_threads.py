@@ -6,6 +6,7 @@ from rooms import Caller
 from servers import wait_until
 
 OK = (200, "ok")
+DELETED = "This message was deleted."
 
 
 @pytest.fixture
@@ -25,7 +26,8 @@ def read(scene: Scene, method: str, **arguments: object) -> list[Fields]:
         page = scene.bot.api(
             f"conversations.{method}", channel=scene.channel, cursor=cursor, **arguments
         )
-        found += page["messages"]
+        # Each further page of a thread repeats the root.
+        found += page["messages"][1 if cursor and method == "replies" else 0 :]
         if not (cursor := page["response_metadata"]["next_cursor"]):
             return found
 
@@ -63,7 +65,7 @@ def test_history_has_roots_and_broadcasts_but_no_other_replies(scene: Scene) -> 
         assert words(read(scene, "replies", ts=ts, limit=limit)) == "AabcdeBf"
     assert [message.get("reply_count") for message in history] == [None, 7, None]
     assert [message.get("thread_ts") for message in history] == [ts, ts, None]
-    assert words(read(scene, "replies", ts=ts, oldest=stamps[1], latest=stamps[4])) == "cd"
+    assert words(read(scene, "replies", ts=ts, oldest=stamps[1], latest=stamps[4])) == "Acd"
     assert words(read(scene, "replies", ts=history[-1]["ts"])) == "0"
 
 
@@ -92,12 +94,87 @@ def test_a_bot_answers_in_a_thread_that_began_before_it_came(
     with scene.bot.listen() as socket:
         ts = socket.await_text("A")["thread_ts"]
     assert say(scene, "B", thread_ts=ts)["thread_ts"] == ts
-    assert words(read(scene, "replies", ts=ts)) == "AB"
+    tombstone, *replies = read(scene, "replies", ts=ts)
+    assert (tombstone["text"], tombstone["reply_count"], words(replies)) == (DELETED, 2, "AB")
+    assert {tombstone["user"], *(reply["parent_user_id"] for reply in replies)} == {"USLACKBOT"}
     assert read(scene, "history") == []
     refused = scene.bot.api(
         "chat.postMessage", channel=scene.channel, text="C", thread_ts=scene.ts(unseen)
     )
     assert refused["error"] == "invalid_arguments"
+
+
+def test_a_reply_names_the_author_of_its_root(scene: Scene) -> None:
+    ts = say(scene, "A")["ts"]
+    with scene.bot.listen() as socket:
+        scene.write("B", thread=scene.shown("A")["seq"])
+        event = socket.await_text("B")
+    root, reply = read(scene, "replies", ts=ts)
+    assert event["parent_user_id"] == reply["parent_user_id"] == slack_id("U", scene.bot.id)
+    assert "parent_user_id" not in root
+
+
+def test_a_root_counts_more_authors_than_it_names(scene: Scene, operator: Caller) -> None:
+    ts = say(scene, "A")["ts"]
+    for _ in range(4):
+        other = Bot(operator)
+        scene.ada.add(scene.room, other)
+        # A newcomer can answer only once it has seen a reply.
+        say(scene, "B", thread_ts=ts)
+        assert other.api("chat.postMessage", channel=scene.channel, text="C", thread_ts=ts)["ok"]
+    for root in read(scene, "history")[0], read(scene, "replies", ts=ts)[0]:
+        assert (root["reply_count"], root["reply_users_count"]) == (8, 5)
+
+
+@pytest.mark.slow
+def test_a_long_thread_comes_in_one_page(scene: Scene) -> None:
+    ts = say(scene, "A")["ts"]
+    root = scene.shown("A")["seq"]
+    for number in range(210):
+        scene.write(str(number), thread=root)
+    page = scene.bot.api("conversations.replies", channel=scene.channel, ts=ts)
+    assert [message["text"] for message in page["messages"]] == ["A", *map(str, range(210))]
+    assert not page["has_more"]
+
+
+def test_every_page_of_a_thread_begins_with_the_root(scene: Scene) -> None:
+    ts = say(scene, "A")["ts"]
+    stamps = [say(scene, letter, thread_ts=ts)["ts"] for letter in "abc"]
+
+    def page(**arguments: object) -> Fields:
+        return scene.bot.api("conversations.replies", channel=scene.channel, ts=ts, **arguments)
+
+    first = page(limit=2)
+    second = page(limit=2, cursor=first["response_metadata"]["next_cursor"])
+    pages = [first, second, page(oldest=stamps[0]), page(oldest=stamps[2]), page(latest=1000)]
+    assert [words(found["messages"]) for found in pages] == ["Aab", "Ac", "Abc", "A", "A"]
+    assert {found["messages"][0]["reply_count"] for found in pages} == {3}
+
+
+def test_an_erased_message_without_replies_is_no_thread(scene: Scene) -> None:
+    ts = say(scene, "A")["ts"]
+    reply = say(scene, "B", thread_ts=ts)["ts"]
+    for gone in ts, reply:
+        assert scene.bot.api("chat.delete", channel=scene.channel, ts=gone)["ok"]
+    for gone in ts, reply:
+        answer = scene.bot.api("conversations.replies", channel=scene.channel, ts=gone)
+        assert answer.get("error") == "thread_not_found"
+    assert read(scene, "history") == []
+
+
+def test_an_erased_root_leaves_a_tombstone(scene: Scene) -> None:
+    say(scene, "0")
+    ts = say(scene, "A")["ts"]
+    say(scene, "B", thread_ts=ts)
+    say(scene, "1")
+    assert scene.bot.api("chat.delete", channel=scene.channel, ts=ts)["ok"]
+    for limit in 1, 100:
+        history = read(scene, "history", limit=limit)
+        assert words(history) == f"1{DELETED}0"
+    root, reply = read(scene, "replies", ts=history[1]["thread_ts"])
+    assert root == history[1]
+    assert (root["subtype"], root["ts"], root["reply_count"]) == ("tombstone", ts, 1)
+    assert (reply["text"], reply["parent_user_id"], root["user"]) == ("B", *["USLACKBOT"] * 2)
 
 
 def test_a_webhook_writes_in_a_thread(scene: Scene) -> None:

@@ -153,7 +153,7 @@ extension BotQueries {
     }
 
     /// An entry that a user may read.
-    private func entry(_ seq: EntrySequence, in conversation: ConversationID, for user: UserID)
+    func entry(_ seq: EntrySequence, in conversation: ConversationID, for user: UserID)
         throws -> Entry?
     {
         guard seq > 0 else { return nil }

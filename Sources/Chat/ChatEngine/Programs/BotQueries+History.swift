@@ -3,49 +3,69 @@ import LSMTree
 
 /// The messages that bots ask for.
 extension BotQueries {
-    /// Part of the messages of a conversation; nil unless the bot is a member.
+    /// Part of the messages of a conversation; nil unless the bot is a member. Only a thread of
+    /// which the bot can read nothing has an empty part.
     package func history(of conversation: ConversationID, _ request: HistoryRequest, bot: UserID)
         throws -> HistoryPage?
     {
         guard try chat.isMember(bot, of: conversation), let head = try view.head(conversation),
             try chat.programs.botSettings(bot) != nil
         else { return nil }
-        var request = request
-        if let seq = request.thread {
-            request.thread = try stamps(of: seq, in: conversation, for: bot)?.root.seq
-            if request.thread == nil { return HistoryPage() }
+        guard let seq = request.thread else {
+            var found = try walk(conversation, head, request, for: bot)
+            found.messages = try withReplies(found.messages, in: conversation, for: bot)
+            return found
         }
-        guard let seqs = try range(of: request, in: conversation, head) else {
+        guard let root = try rootMessage(of: seq, in: conversation, for: bot) else {
             return HistoryPage()
         }
-        var found = try walk(seqs, of: conversation, request, for: bot)
-        found.messages = try withReplies(found.messages, in: conversation, for: bot)
+        var request = request
+        request.thread = root.stamp.seq
+        var found = try walk(conversation, head, request, for: bot)
+        found.messages.insert(root, at: 0)
         return found
     }
 
+    /// The root of a message's thread. A tombstone lasts only as long as it has replies.
+    private func rootMessage(
+        of seq: EntrySequence, in conversation: ConversationID, for bot: UserID
+    )
+        throws -> BotMessage?
+    {
+        guard let stamp = try stamps(of: seq, in: conversation, for: bot)?.root else { return nil }
+        let readable = try entry(stamp.seq, in: conversation, for: bot).flatMap {
+            try botMessage($0, for: bot)
+        }
+        let root = try withReplies([readable ?? .tombstone(stamp)], in: conversation, for: bot)[0]
+        return readable == nil && root.replies == nil ? nil : root
+    }
+
     private func walk(
-        _ seqs: ClosedRange<EntrySequence>, of conversation: ConversationID,
-        _ request: HistoryRequest, for bot: UserID
+        _ conversation: ConversationID, _ head: HeadRow, _ request: HistoryRequest, for bot: UserID
     ) throws -> HistoryPage {
         var found = HistoryPage()
+        guard let seqs = try range(of: request, in: conversation, head) else { return found }
         let isForward = request.thread != nil
         var anchor: PageAnchor =
             isForward ? .after(seqs.lowerBound - 1) : .before(seqs.upperBound + 1)
         var (count, looked) = (chat.clamp(request.limit + 1), 0)
         while let page = try part(of: conversation, request, anchor, count, for: bot) {
-            try chat.prefetch(in: conversation, page.entries.filter { $0.isIn(request) }) {
+            try chat.prefetch(in: conversation, page.entries.filter { $0.isIn(request, page) }) {
                 try botMessage($0, for: bot)
             }
             for entry in isForward ? page.entries : page.entries.reversed() {
                 guard seqs.contains(entry.seq) else { return found }
-                let isWanted = entry.isIn(request)
+                let isWanted = entry.isIn(request, page)
                 guard looked < Self.entriesPerBotQuestion,
                     !isWanted || found.messages.count < request.limit
                 else {
                     found.next = entry.seq
                     return found
                 }
-                if isWanted, let message = try botMessage(entry, for: bot) {
+                if isWanted, case .message(let message) = entry.body, message.isErased {
+                    found.messages.append(
+                        .tombstone(MessageStamp(seq: entry.seq, atMs: entry.atMs)))
+                } else if isWanted, let message = try botMessage(entry, for: bot) {
                     found.messages.append(message)
                 }
                 anchor = isForward ? .after(entry.seq) : .before(entry.seq)
@@ -71,12 +91,8 @@ extension BotQueries {
                 of: conversation, asker: bot, anchor: anchor, limit: count,
                 filter: EntryFilter(hasReplies: false, hasChanges: false))
         }
-        var page = try chat.threads.thread(
+        return try chat.threads.thread(
             root, in: conversation, asker: bot, anchor: anchor, limit: count)
-        if let first = page?.root, case .after(let seq) = anchor, seq < root {
-            page?.entries.insert(first, at: 0)
-        }
-        return page
     }
 
     /// The entries that are left to look at; nil if there are none.
@@ -114,12 +130,10 @@ extension BotQueries {
 }
 
 extension Entry {
-    /// Whether it is a message that still says something, and belongs to what a bot asks for.
-    fileprivate func isIn(_ request: HistoryRequest) -> Bool {
-        guard case .message(let message) = body, !message.isErased else { return false }
-        if let thread = request.thread {
-            return thread == seq || thread == message.content.thread?.root
-        }
-        return !message.content.isHiddenReply
+    /// Whether it is a message that a bot asks for. An erased one counts only as a thread's root.
+    fileprivate func isIn(_ request: HistoryRequest, _ page: PageView) -> Bool {
+        guard case .message(let message) = body else { return false }
+        if message.isErased { return page.threads.contains { $0.root == seq } }
+        return request.thread != nil || !message.content.isHiddenReply
     }
 }

@@ -5,6 +5,8 @@ import LSMTree
 extension BotQueries {
     /// A message names so many of those who have reacted.
     private static var reactorsMax: Int { 50 }
+    /// A root counts the authors of so many of its replies.
+    private static var countedRepliesMax: Int { 1_000 }
 
     /// A message and the root of its thread, which may be the message itself. Nil unless a program
     /// may read the message, or a reply to it.
@@ -57,6 +59,9 @@ extension BotQueries {
                 .filter { tags.contains($0.username) }
         }
         found.root = try root(of: entry)
+        found.rootAuthor = try found.root.flatMap {
+            try writer(of: $0.seq, in: entry.conversation, for: bot)
+        }
         found.isOnlyInThread = message.content.isHiddenReply
         if message.reactions.isEmpty { return found }
         let others = try chat.reactors(
@@ -70,13 +75,27 @@ extension BotQueries {
         return found
     }
 
+    /// Nil for a message that is erased, or that the bot may not read.
+    private func writer(of seq: EntrySequence, in conversation: ConversationID, for bot: UserID)
+        throws -> UserID?
+    {
+        guard let sight = try view.sight(of: bot, in: conversation), sight.stretches.contains(seq),
+            let entry = try view.entry(conversation, seq)?.entry,
+            case .message(let message) = sight.shown(entry).body
+        else { return nil }
+        return message.isErased ? nil : entry.from
+    }
+
     /// The same messages, and the roots among them with their replies.
     func withReplies(_ messages: [BotMessage], in conversation: ConversationID, for bot: UserID)
         throws -> [BotMessage]
     {
         let threads = try chat.threads.threads(
             of: messages.map(\.stamp.seq), in: conversation, asker: bot)
-        return messages.map { message in
+        try chat.prefetch(in: conversation, threads) {
+            try writerCount(of: $0, in: conversation, for: bot)
+        }
+        return try messages.map { message in
             guard let thread = threads.first(where: { $0.root == message.stamp.seq }) else {
                 return message
             }
@@ -84,9 +103,28 @@ extension BotQueries {
             root.replies = BotMessage.Replies(
                 count: thread.replyCount,
                 latest: MessageStamp(seq: thread.lastSeq, atMs: thread.lastAtMs),
-                writers: thread.writers)
+                writers: thread.writers,
+                writerCount: try writerCount(of: thread, in: conversation, for: bot))
             return root
         }
+    }
+
+    private func writerCount(
+        of thread: ThreadView, in conversation: ConversationID, for bot: UserID
+    )
+        throws -> Int
+    {
+        guard let sight = try view.sight(of: bot, in: conversation) else { return 0 }
+        var (writers, looked): (Set<UserID>, Int) = ([], 0)
+        try view.scanReplies(
+            to: thread.root, in: conversation,
+            sight.stretches.parts(of: 0..<thread.lastSeq + 1), isReversed: true
+        ) { _, reply in
+            writers.insert(reply.sender)
+            looked += 1
+            return looked < Self.countedRepliesMax
+        }
+        return writers.count
     }
 
     /// See ``BotMessage/root``.

@@ -147,9 +147,12 @@ package struct BotMessage: Equatable, Sendable {
         package let latest: MessageStamp
         /// Some of their authors.
         package let writers: [UserID]
+        /// How many authors they have. In a very long thread, only the newest replies count.
+        package let writerCount: Int
 
-        package init(count: UInt64, latest: MessageStamp, writers: [UserID]) {
-            (self.count, self.latest, self.writers) = (count, latest, writers)
+        package init(count: UInt64, latest: MessageStamp, writers: [UserID], writerCount: Int) {
+            (self.count, self.latest) = (count, latest)
+            (self.writers, self.writerCount) = (writers, writerCount)
         }
     }
 
@@ -163,6 +166,8 @@ package struct BotMessage: Equatable, Sendable {
     package var mentioned: [UserView] = []
     /// The root of the thread in which it is a reply.
     package var root: MessageStamp?
+    /// Who wrote that root; nil if the bot gets a tombstone for it.
+    package var rootAuthor: UserID?
     /// It is a reply that the conversation itself does not show.
     package var isOnlyInThread = false
     /// Nil unless it is the root of a thread.
@@ -172,5 +177,13 @@ package struct BotMessage: Equatable, Sendable {
 
     package init(stamp: MessageStamp, author: UserView, message: Message) {
         (self.stamp, self.author, self.message) = (stamp, author, message)
+    }
+
+    /// What stands for a root that is erased, or that the bot may not read. It tells only the time.
+    package static func tombstone(_ stamp: MessageStamp) -> Self {
+        Self(
+            stamp: stamp, author: UserView(id: .server, username: "", displayName: "", avatar: ""),
+            message: Message(content: MessageContent(text: ""), isErased: true, revision: stamp.seq)
+        )
     }
 }

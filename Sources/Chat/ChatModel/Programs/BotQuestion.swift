@@ -35,9 +35,10 @@ package struct HistoryRequest: Equatable, Sendable {
     package var isInclusive = false
     /// The ``HistoryPage/next`` of the part before.
     package var start: EntrySequence?
-    /// With a seq: the thread of that message from its root on. Otherwise the newest come first.
+    /// With a seq: the root of that message's thread, whatever the range, and then the replies
+    /// from the oldest on. Otherwise the newest come first.
     package var thread: EntrySequence?
-    /// Most messages.
+    /// Most messages, apart from that root.
     package var limit = 100
 
     package init() {}

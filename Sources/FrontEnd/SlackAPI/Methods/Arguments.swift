@@ -3,8 +3,6 @@ import ChatText
 
 /// The arguments of a method. In a form, and often in JSON too, lists and objects come as text.
 struct Arguments: Sendable {
-    private static let limitMax = 200
-
     private let sources: [JSON]
 
     /// The first source that has an argument wins.
@@ -61,10 +59,13 @@ struct Arguments: Sendable {
         return user
     }
 
-    /// `cursor` and `limit`. A higher limit gets a shorter page, as at Slack.
-    var listing: Listing {
+    /// `cursor` and `limit`.
+    var listing: Listing { Listing(cursor: self["cursor"], limit: limit(usual: 100, most: 200)) }
+
+    /// A higher `limit` gets a shorter page, as at Slack.
+    func limit(usual: Int, most: Int) -> Int {
         let limit = value("limit").integer ?? 0
-        return Listing(cursor: self["cursor"], limit: limit > 0 ? min(limit, Self.limitMax) : 100)
+        return limit > 0 ? min(limit, most) : usual
     }
 
     /// The parts of a message, with the text under some name.

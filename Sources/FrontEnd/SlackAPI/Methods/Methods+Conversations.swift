@@ -51,12 +51,11 @@ extension Methods {
         request.oldest = try arguments.stamp("oldest")
         request.latest = try arguments.stamp("latest").flatMap { $0.atMs > 0 ? $0 : nil }
         request.isInclusive = arguments.isTrue("inclusive")
-        request.limit = arguments.listing.limit
+        request.limit =
+            ofThread ? arguments.limit(usual: 1_000, most: 1_000) : arguments.listing.limit
         if ofThread {
             let stamp = try arguments.messageStamp("ts", otherwise: "thread_not_found")
-            guard try await place(of: stamp, in: channel) != nil else {
-                throw SlackError("thread_not_found", "there is no message with this timestamp")
-            }
+            guard try await place(of: stamp, in: channel) != nil else { throw Self.noThread }
             request.thread = stamp.seq
         }
         if let cursor = arguments["cursor"] {
@@ -68,10 +67,15 @@ extension Methods {
         }
         let id = channel.id
         let page = try await answer { bots.history(of: id, request, for: bot, answer: $0) }
+        if ofThread, page.messages.isEmpty { throw Self.noThread }
         return continuation(page.next.map { String($0) }).with([
             "messages": page.messages.map { objects.message($0, in: id) },
             "has_more": page.next != nil,
         ])
+    }
+
+    private static var noThread: SlackError {
+        SlackError("thread_not_found", "there is no message with this timestamp")
     }
 
     func openDirect() async throws -> Fields {
