@@ -15,10 +15,11 @@ import { invitationCode, keep, saved, takeInvitation } from "./data/session.js";
 import { Store } from "./data/store.js";
 import { loadScreens } from "./encryption/screens/load.js";
 import { listenToKeys } from "./keys.js";
-import { firstPlace, follow, leaveMessage, place, stayAt } from "./parts/address.js";
+import { follow, keptPlace, leaveMessage, place, stayAt } from "./parts/address.js";
 import { avatar } from "./parts/controls.js";
-import { attempt, closeDialogs, openDialogs, tell } from "./parts/dialog.js";
+import { attempt, closeDialogs, tell } from "./parts/dialog.js";
 import { $, el, hasKeyboard, refill } from "./parts/dom.js";
+import { onUncovered, topCover } from "./parts/front.js";
 import { HOUR_MS, MINUTE_MS } from "./parts/times.js";
 import { t, withWords } from "./parts/words.js";
 import { Exit, lastWords } from "./people/exit.js";
@@ -71,7 +72,7 @@ class App {
       "beforeunload",
       (event) => this.isAtRisk && !this.exit.isOver && event.preventDefault(),
     );
-    addEventListener("close", () => this.repaint(), { capture: true }); // of a dialog
+    onUncovered(() => this.repaint());
     addEventListener("focus", () => this.looked());
     document.addEventListener("visibilitychange", () => this.looked());
   }
@@ -81,9 +82,9 @@ class App {
     $("chat").hidden = false;
     follow(
       (where) => this.show(where),
-      () => this.covers,
+      () => topCover(this.pane),
     );
-    this.show(firstPlace());
+    this.show(keptPlace());
     this.tick();
     this.offerShared().catch(ignoreExpected);
   }
@@ -94,16 +95,6 @@ class App {
     if (!(await globalThis.caches?.has(cacheName))) return;
     const { offerShared } = await withWords(() => import("./compose/sharing.js"));
     await offerShared(this.store, this.pane.composer.tray, cacheName);
-  }
-
-  // What "back" closes, the topmost last. A dialog may have a step of its own.
-  get covers() {
-    const { panel, composer } = this.pane;
-    return [
-      $("emoji-box").firstChild && (() => composer.stepBack()),
-      panel.isOpen && (() => panel.close()),
-      ...openDialogs().flatMap((dialog) => [() => dialog.close(), dialog.wayBack?.()]),
-    ].filter(Boolean);
   }
 
   // Whether leaving the page would lose something.
@@ -121,7 +112,7 @@ class App {
 
   // ---- what the address names ----
 
-  async show({ conversation: id, seq, isSetup, isThread }) {
+  async show({ conversation: id, seq, isSetup, isThread, isKept }) {
     const { store, pane } = this;
     const wasOpen = pane.current;
     const c = id && store.at(id);
@@ -134,6 +125,7 @@ class App {
         (await withWords(() => import("./people/groups.js"))).followLink(store, c, seq),
       );
     }
+    if (pane.panel.isOpen && (isKept || !$("pane").offsetParent)) pane.panel.hide();
     if (c?.kind) pane.open(c, seq, isThread);
     else {
       pane.leave();
@@ -167,7 +159,7 @@ class App {
     if (!this.store.link.isHolder) nodes.check(); // The tab with the socket may have moved.
     this.renewToken();
     this.showEncryption();
-    if (place().conversation && !this.pane.current) await this.show(firstPlace());
+    if (place().conversation && !this.pane.current) await this.show(keptPlace());
     await this.offerInvitation();
   }
 

@@ -1,7 +1,8 @@
 // The keys of the page as a whole. people/shortcuts.js lists them all.
 import { goToList } from "./parts/address.js";
-import { attempt, openDialogs } from "./parts/dialog.js";
+import { attempt } from "./parts/dialog.js";
 import { $ } from "./parts/dom.js";
+import { fetchBoxFor, isBehindDialog } from "./parts/front.js";
 
 // Enter and Escape belong to an input method while it composes, in every field. Safari ends the
 // composition before it sends the key, and marks it only with the code 229.
@@ -20,13 +21,6 @@ addEventListener(
 const isText = ({ key, ctrlKey, altKey, metaKey }) =>
   /^(\S|Dead|Process)$/u.test(key) && !metaKey && (altKey || !ctrlKey);
 
-// Whether text would be lost because the focus is in no field, while the message box is in sight.
-const isStray = ({ target }) =>
-  !target.closest?.("input, textarea, select") &&
-  !openDialogs().length &&
-  !$("chat").inert &&
-  $("text").offsetParent;
-
 // Whether a field needs Alt with an arrow. On a Mac these keys move the cursor by paragraphs, or
 // select with Shift, so they are free only once the cursor stands at that end of the text. Only the
 // message box keeps its text when the conversation changes.
@@ -44,10 +38,15 @@ export function listenToKeys({ pane, list, commands }) {
     else goToList();
   }
 
-  // Beside an open thread, the box comes to the side that has the focus.
-  function focusBox({ target }) {
-    pane.panel.page?.fetchBoxTo?.(target);
+  // Text would be lost while the focus is in no field, so the message box takes the focus. Answers
+  // whether it has.
+  function focusBox() {
+    const node = document.activeElement;
+    const isInField = node.matches("input:not([type=checkbox]), textarea, select");
+    if (isInField || pane.composer.recording || pane.selection.isOn || !fetchBoxFor(node))
+      return false;
     $("text").focus();
+    return document.activeElement === $("text");
   }
 
   function turnPage(step) {
@@ -60,7 +59,7 @@ export function listenToKeys({ pane, list, commands }) {
     const isCommand = event.ctrlKey || event.metaKey;
     const isPlain = !isCommand && !altKey && !event.target.closest("input, textarea");
     const step = altKey && !isCommand && { ArrowDown: 1, ArrowUp: -1 }[key];
-    if (event.defaultPrevented || openDialogs().length || $("chat").inert) return;
+    if (event.defaultPrevented || isBehindDialog()) return;
     if (step && needsArrow(event.target, step)) return;
     if (step > 0 && shiftKey) attempt(() => list.openNextUnread());
     else if (step && !shiftKey) list.step(step);
@@ -73,15 +72,14 @@ export function listenToKeys({ pane, list, commands }) {
     else if (isPlain && key === "?") attempt(() => commands.keys());
     else if (/^Page/.test(key) && event.target === $("text")) turnPage(key === "PageUp" ? -1 : 1);
     else if (key === "Escape" && pane.current) stepBack();
-    else return isText(event) && isStray(event) && focusBox(event); // The key then lands there.
+    else return isText(event) && focusBox(); // The key then lands there.
     event.preventDefault();
   });
 
   addEventListener("paste", (event) => {
     const text = event.clipboardData.getData("text/plain");
-    if (event.defaultPrevented || !text || !isStray(event)) return;
+    if (event.defaultPrevented || !text || !focusBox()) return;
     event.preventDefault();
-    focusBox(event);
     pane.composer.insert(text);
   });
 }

@@ -7,7 +7,8 @@ import { entryOf, targetOf } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
 import { place } from "../parts/address.js";
-import { $, isLookedAt } from "../parts/dom.js";
+import { $ } from "../parts/dom.js";
+import { isLookedAt } from "../parts/front.js";
 import { withWords } from "../parts/words.js";
 
 const GATHER_MS = 150; // Of a burst, the last call is shown, or else the last message.
@@ -117,8 +118,7 @@ export class Notifier {
     for (const entry of entries) {
       const c = await store.known(entry.conversation);
       const isOpen = place().conversation === c.id && c.isOnShow(entry);
-      const isInFront =
-        isLookedAt() && isOpen && $(entry.isHidden ? "details" : "entries").offsetParent;
+      const isInFront = isOpen && isLookedAt($(entry.isHidden ? "details" : "pane"));
       await store.users.learnFrom([entry]);
       const isNew = entry.reaction ? entry.seq > c.read : c.awaits(entry);
       if (isInFront || !isNew || !this.isWanted(entry)) continue;

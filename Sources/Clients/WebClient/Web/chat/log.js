@@ -7,7 +7,8 @@ import { indexOf } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { leaveMessage, place as addressed } from "../parts/address.js";
 import { attempt } from "../parts/dialog.js";
-import { $, arrange, isLookedAt, say } from "../parts/dom.js";
+import { $, arrange, say } from "../parts/dom.js";
+import { isLookedAt } from "../parts/front.js";
 import * as Position from "./position.js";
 import { linesOf, logParts } from "./timeline.js";
 
@@ -327,7 +328,8 @@ export class Log {
   // Messages that arrive while nobody looks get the line above them.
   noteUnread() {
     const { c } = this;
-    if (c.unread && !isLookedAt() && (this.wasRead || this.fresh === null)) this.fresh = c.read;
+    if (c.unread && !isLookedAt($("pane")) && (this.wasRead || this.fresh === null))
+      this.fresh = c.read;
     this.wasRead = !c.unread;
     if (!c.unread) this.position = Position.caughtUp(this.position);
   }
@@ -439,7 +441,13 @@ export class Log {
     };
     this.position = Position.looked(this.position, screen);
     this.paintButtons();
-    if (this.isMoving || this.isVeiled || !this.have || !isLookedAt() || !c.history.isLoaded)
+    if (
+      this.isMoving ||
+      this.isVeiled ||
+      !this.have ||
+      !isLookedAt($("pane")) ||
+      !c.history.isLoaded
+    )
       return;
     const read = Position.readUpTo(this.position, screen);
     if (read) this.store.marks.see(c, read);

@@ -124,7 +124,7 @@ export class Pane {
     if (!isThread && !(entry?.isHidden && !entry.message?.erased))
       return isUnreadFrom ? this.log.showUnreadFrom(seq) : this.log.show(seq);
     const root = entry?.thread ?? seq;
-    await this.panel.show("thread", { root, seq: entry?.thread ? seq : 0 });
+    await this.panel.show("thread", { root, seq: entry?.thread ? seq : 0, isAddressed: true });
     if (c === this.current) this.log.jumpTo(root).catch(ignoreExpected);
     return true;
   }

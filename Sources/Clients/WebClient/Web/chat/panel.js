@@ -1,8 +1,8 @@
 // The panel beside the open conversation. It shows one of the pages of pages.js, which are loaded
 // when first wanted.
-import { cover, keepThread } from "../parts/address.js";
+import { cover, keepThread, leaveMessage } from "../parts/address.js";
 import { attempt } from "../parts/dialog.js";
-import { $, showColumn } from "../parts/dom.js";
+import { $ } from "../parts/dom.js";
 import { withWords } from "../parts/words.js";
 
 export class Panel {
@@ -11,18 +11,18 @@ export class Panel {
     for (const id of ["open-head", "crowd", "people"])
       $(id).onclick = () =>
         this.isOpen && this.name === "details" ? this.close() : this.show("details");
-    $("details-back").onclick = () => (this.from ? this.show(this.from) : this.close());
+    $("details-back").onclick = () => this.stepBack();
     $("details-close").onclick = () => this.close();
     store.addEventListener("thread", ({ detail }) => this.show("thread", detail));
   }
 
   get isOpen() {
-    return Boolean($("details").offsetParent);
+    return Boolean(this.page);
   }
 
-  // A page is {title, paint(node), start?, origin?, close()?, root?, fetchBoxTo(node)?}; the last
-  // two are a thread's. `start` is the node that gets the focus, and `origin` the one that gets it
-  // back. `fields` are for the page.
+  // A page is {title, paint(node), start?, origin?, close()?, root?}; `root` is a thread's. `start`
+  // is the node that gets the focus, and `origin` the one that gets it back. `fields` are for the
+  // page. With `isAddressed`, the page belongs to the address and is no cover.
   show(name, fields) {
     const c = this.pane.current;
     return attempt(async () => {
@@ -41,8 +41,8 @@ export class Panel {
       );
       $("details-title").textContent = this.page.title;
       $("people").ariaPressed = String(name === "details");
-      showColumn("details");
-      cover();
+      if (fields?.isAddressed) leaveMessage();
+      else cover();
       keepThread(this.page.root);
       this.paint();
       const exit = $("details-back").offsetParent ? $("details-back") : $("details-close");
@@ -50,10 +50,14 @@ export class Panel {
     });
   }
 
+  stepBack() {
+    if (this.from) this.show(this.from);
+    else this.close();
+  }
+
   close() {
     const { page } = this;
     this.hide();
-    showColumn("talk");
     (page?.origin ?? ($("people").offsetParent ? $("people") : $("open-head"))).focus();
   }
 

@@ -4,6 +4,7 @@ import { go } from "../parts/address.js";
 import { avatar, head, row } from "../parts/controls.js";
 import { ask, closeDialogs } from "../parts/dialog.js";
 import { $, el, plain } from "../parts/dom.js";
+import { fetchBoxFor } from "../parts/front.js";
 import { Listing } from "../parts/listing.js";
 import { listed, t } from "../parts/words.js";
 
@@ -32,6 +33,7 @@ export async function offerShared(store, tray, cacheName) {
     closeDialogs();
     if (text) c.draft.type([c.draft.text, text].filter(Boolean).join("\n"));
     go(c.id);
+    fetchBoxFor($("pane"));
     await tray.add(files, c, undefined, c);
   };
   const listing = new Listing({

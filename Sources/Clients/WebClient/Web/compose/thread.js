@@ -3,7 +3,7 @@
 // There is one composer, so files, recordings, mentions and the questions of encryption work in
 // both places. A button stands in the other place, shows its draft, and fetches the composer.
 import { button, checkbox } from "../parts/controls.js";
-import { $, el, say } from "../parts/dom.js";
+import { $, el, hasKeyboard, say } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 
 export class ThreadBox {
@@ -28,6 +28,15 @@ export class ThreadBox {
     this.root = root;
     this.desk = this.#c.deskOf(root);
     this.#footer = el("footer", { class: "write" }, down, this.#inPanel, this.#also);
+    // Enter sends after a tick too. Whoever has come to the tick box by keyboard stays there.
+    const { control } = this.#also;
+    control.onchange = () => hasKeyboard && !control.matches(":focus-visible") && this.focus();
+    control.onkeydown = (event) => {
+      if (event.key !== "Enter") return;
+      event.preventDefault();
+      this.focus();
+      pane.composer.submit();
+    };
   }
 
   get #isLent() {

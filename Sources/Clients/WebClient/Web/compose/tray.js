@@ -5,8 +5,9 @@ import { ignoreExpected } from "../data/failure.js";
 import { isHeic } from "../data/heic.js";
 import { soundOf } from "../message/sound.js";
 import { button, tile } from "../parts/controls.js";
-import { attempt, openDialogs, tell } from "../parts/dialog.js";
+import { attempt, tell } from "../parts/dialog.js";
 import { $, arrange, classes, el, hasKeyboard, icon, refill, say, svg } from "../parts/dom.js";
+import { fetchBoxFor, sideFor } from "../parts/front.js";
 import { lengthOf } from "../parts/times.js";
 import { listed, sizeOf, t } from "../parts/words.js";
 
@@ -64,7 +65,8 @@ export class Tray {
     addEventListener("dragover", (event) => this.drag(event, true));
     addEventListener("dragleave", (event) => event.relatedTarget || this.drag(event, false));
     addEventListener("drop", (event) => {
-      if (this.drag(event, false)) attempt(() => this.add([...event.dataTransfer.files]));
+      if (this.drag(event, false) && fetchBoxFor(event.target))
+        attempt(() => this.add([...event.dataTransfer.files]));
     });
     store.link.addEventListener("ready", () => {
       for (const c of store.conversations.values())
@@ -72,12 +74,10 @@ export class Tray {
     });
   }
 
-  get isOpen() {
-    return (
-      Boolean(this.c) &&
-      !this.store.whyReadOnly(this.c, this.desk !== this.c) &&
-      !openDialogs().length
-    );
+  // The side that takes files at a node, if the user may write there.
+  sideFor(node) {
+    const side = this.c && sideFor(node);
+    return side && !this.store.whyReadOnly(this.c, side === $("details")) && side;
   }
 
   // Spreadsheets and word processors add a picture of the text that was copied. File managers add
@@ -87,7 +87,8 @@ export class Tray {
     const text = event.clipboardData.getData("text/plain").trim();
     const isOnlyNames =
       !text || /^(file|https?):\S+$/.test(text) || files.some(({ name }) => text.includes(name));
-    if (!files.length || !isOnlyNames || !this.isOpen) return;
+    if (!files.length || !isOnlyNames || !this.sideFor(document.activeElement)) return;
+    fetchBoxFor(document.activeElement);
     event.preventDefault();
     attempt(() => this.add(files));
   }
@@ -97,10 +98,14 @@ export class Tray {
   drag(event, isOver) {
     if (!event.dataTransfer.types.includes("Files")) return false;
     event.preventDefault();
-    event.dataTransfer.dropEffect = this.isOpen ? "copy" : "none";
-    $("drop").hidden = !isOver || !this.isOpen;
-    if (this.c) say($("drop-where"), t("dropWhere", { name: this.store.titleOf(this.c) }));
-    return this.isOpen;
+    const side = this.sideFor(event.target);
+    event.dataTransfer.dropEffect = side ? "copy" : "none";
+    $("drop").hidden = !isOver || !side;
+    if (!side) return false;
+    if ($("drop").parentNode !== side) side.append($("drop"));
+    const name = this.store.titleOf(this.c);
+    say($("drop-where"), side === $("pane") ? t("dropWhere", { name }) : t("dropInThread"));
+    return true;
   }
 
   // Answers whether all were taken. `preview` is for sound.

@@ -68,7 +68,7 @@ export function takeInvitation() {
   const code = new URLSearchParams(location.hash.slice(1)).get("invite")?.match(/[\w-]+/)?.[0];
   if (!code) return false;
   keepInvitation(code);
-  history.replaceState(null, "", location.pathname);
+  history.replaceState(history.state, "", location.pathname);
   return true;
 }
 

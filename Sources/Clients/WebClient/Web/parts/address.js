@@ -2,18 +2,23 @@
 // #CONVERSATION/encryption also opens the setup of encryption, and #CONVERSATION/SEQ/thread the
 // thread that this message begins.
 //
-// A menu, a dialog or a panel is a cover, which "back" closes. Covers get one entry of their own in
-// the history. It stays when they are closed in another way, since going back takes time and would
-// race with what follows. The next address replaces it, and "back" passes over it.
+// The first entry of the history is the list. Each entry also remembers the thread that was open.
+// Showing an entry never adds one, so Back always leads out.
+//
+// A menu, a dialog or a panel that the user opens is a cover, which Back closes. Covers share one
+// entry above that of their place. It stays when they are closed in another way, since going back
+// takes time and would race with what follows. The next address replaces it unless a thread is
+// open, and Back passes over every entry that would change nothing.
 
 const DEPTH_MAX = 20; // browsers forget the oldest entries
 
 export const SETUP = "encryption";
 
 let shown = location.hash;
-let isCovered = Boolean(history.state?.isCover);
-let thread = history.state?.thread ?? 0; // The open thread has this root, which a reload keeps.
-let page = { show() {}, covers: () => [] };
+let depth = 0; // So many steps lead back to the list.
+let isCovered = false;
+let thread = 0; // The open thread has this root.
+let page = { show() {}, topCover() {} };
 let way = null; // to the list, while the browser is on it
 
 export const addressOf = (conversation, seq) => `#${conversation}${seq ? `/${seq}` : ""}`;
@@ -29,22 +34,41 @@ function placeOf(hash) {
 
 export const place = () => placeOf(shown);
 
-// Where a page begins.
-export const firstPlace = () => ({ ...place(), ...(thread && { seq: thread, isThread: true }) });
+// The place with the thread that was open there, for a reload or a step through the history.
+export const keptPlace = () => ({
+  ...place(),
+  ...(thread && { seq: thread, isThread: true }),
+  isKept: true,
+});
 
-export function keepThread(root = 0) {
-  if (root !== thread && !way) history.replaceState({ ...history.state, thread: root }, "");
-  thread = root;
+function save(method = "replaceState", hash = shown, root = thread) {
+  history[method]({ depth, isCover: isCovered, thread: root }, "", location.pathname + hash);
 }
 
-// How many steps lead back to the list; NaN if the page began elsewhere.
-const depth = () => history.state?.depth ?? (location.hash ? Number.NaN : 0);
+// Takes over the browser's entry, and answers whether the page has made it.
+function load() {
+  const { state } = history;
+  const isOwn = Number.isInteger(state?.depth);
+  shown = location.hash;
+  if (isOwn) depth = state.depth;
+  isCovered = isOwn && state.isCover;
+  thread = (isOwn && state.thread) || 0;
+  return isOwn;
+}
+
+export function keepThread(root = 0) {
+  if (root === thread) return;
+  thread = root;
+  if (!way) save();
+}
 
 function record(hash, isCover) {
-  const url = location.pathname + hash;
-  if (isCovered) history.replaceState({ depth: depth(), isCover, thread }, "", url);
-  else history.pushState({ depth: depth() + 1, isCover, thread }, "", url);
+  const isReplaced = isCovered && (isCover || !thread);
+  // A thread that came with the address moves to the covers' entry.
+  if (isCover && !isCovered && depth) save("replaceState", hash, 0);
+  if (!isReplaced) depth++;
   isCovered = isCover;
+  save(isReplaced ? "replaceState" : "pushState", hash);
 }
 
 function write(hash, isCover) {
@@ -75,18 +99,18 @@ export function stayAt(conversation) {
 export function leaveMessage() {
   if (!(place().seq || place().isSetup) || way) return;
   shown = addressOf(place().conversation);
-  history.replaceState(history.state, "", location.pathname + shown);
+  save();
 }
 
 export function goToList() {
   shown = "";
   if (way) way.next = null;
-  else if (depth() > 0 && depth() < DEPTH_MAX) {
+  else if (depth > 0 && depth < DEPTH_MAX) {
     way = {};
-    history.go(-depth());
+    history.go(-depth);
   } else {
-    history.replaceState(null, "", location.pathname);
-    isCovered = false;
+    [depth, isCovered, thread] = [0, false, 0];
+    save();
   }
   page.show(place());
 }
@@ -101,28 +125,49 @@ export function goByLink(href) {
   return isOwn;
 }
 
-// `show` gets a place; `covers` answers a function for each open cover that closes it, the topmost
-// last.
-export function follow(show, covers) {
-  page = { show, covers };
-  shown = location.hash;
+// `show` gets a place, and `topCover` answers the function that closes the topmost cover. A page
+// that begins in a conversation, as from a notification, gets the list below it.
+export function follow(show, topCover) {
+  page = { show, topCover };
+  if (load()) return;
+  depth = 0;
+  save("replaceState", "");
+  if (place().conversation) record(shown, false);
+}
+
+function closeCover() {
+  const close = page.topCover();
+  if (!close) return history.back();
+  close();
+  if (page.topCover()) cover();
 }
 
 addEventListener("popstate", () => {
-  const wasCovered = isCovered;
-  const arrived = way;
-  isCovered = Boolean(history.state?.isCover);
+  const was = { shown, depth, isCovered, thread, way, ...place() };
   way = null;
-  if (arrived) return arrived.next?.();
-  if (location.hash !== shown) {
-    shown = location.hash;
+  if (!load()) {
+    // The browser has made this entry, for an address that was typed or followed.
+    if (shown !== was.shown) depth++;
+    save();
     return page.show(place());
   }
-  if (!wasCovered) return;
-  const covers = page.covers();
-  if (!covers.length) return history.back();
-  covers.pop()();
-  if (covers.length) cover();
+  if (was.way) {
+    [shown, thread] = [was.shown, was.thread];
+    save("replaceState", "", 0);
+    return was.way.next?.();
+  }
+  // The address of a cover may have lost its message meanwhile.
+  const isBelowCover = was.isCovered && depth === was.depth - 1;
+  const isSamePlace = isBelowCover
+    ? place().conversation === was.conversation
+    : shown === was.shown;
+  if (depth >= was.depth || !isSamePlace) page.show(keptPlace());
+  else if (!thread) {
+    [shown, thread] = [was.shown, was.thread];
+    save();
+    closeCover();
+  } else if (thread === was.thread && !was.isCovered) history.back();
+  else page.show(keptPlace());
 });
 
 addEventListener("click", (event) => {

@@ -4,11 +4,6 @@ export const PIXELS_MAX = 64_000_000; // A browser takes 4 bytes for each pixel 
 
 export const $ = (id) => document.getElementById(id);
 export const hasKeyboard = !matchMedia("(pointer: coarse)").matches;
-// Whether somebody can be reading the conversation.
-export const isLookedAt = () =>
-  !document.hidden &&
-  document.hasFocus() &&
-  !document.querySelector("#viewer[open], #pages[open], #search[open], #chat[inert]");
 export const classes = (...names) => names.filter(Boolean).join(" ");
 
 // An element with properties and children; text is always text, never markup. Falsy children are
@@ -130,7 +125,7 @@ export function arrange(parent, parts) {
   }
 }
 
-// What a narrow window shows: "side", "talk" or "details".
+// What a narrow window shows: "side" or "talk". An open panel takes the place of either.
 export function showColumn(name) {
   $("chat").dataset.pane = name;
 }

@@ -5,7 +5,8 @@ import { listenToMessages } from "../message/gestures.js";
 import { threadName } from "../message/thread.js";
 import { button } from "../parts/controls.js";
 import { tell } from "../parts/dialog.js";
-import { $, arrange, el, hasKeyboard, icon, isLookedAt, refill, say } from "../parts/dom.js";
+import { $, arrange, el, hasKeyboard, icon, refill, say } from "../parts/dom.js";
+import { isLookedAt } from "../parts/front.js";
 import { bounded, t } from "../parts/words.js";
 import { threadParts } from "./lines.js";
 import { Replies } from "./replies.js";
@@ -77,11 +78,6 @@ export class ThreadPage {
     return this.#root;
   }
 
-  fetchBoxTo(node) {
-    if ($("details").contains(node)) this.#box.focus();
-    else if ($("pane").contains(node)) this.#box.leave();
-  }
-
   close() {
     this.#resizing.disconnect();
     this.#replies.close();
@@ -137,7 +133,7 @@ export class ThreadPage {
     replies.update(isOpening ? this.#goal : (this.#place?.seq ?? 0), isOpening && !this.#goal);
     if (replies.isLoaded) this.#c.threads.learnSoon(this.#root);
     const [first] = replies.unread;
-    if (first && (isOpening || (this.#fresh === null && !isLookedAt())))
+    if (first && (isOpening || (this.#fresh === null && !isLookedAt($("details")))))
       this.#fresh = first.seq - 1;
     arrange(log, threadParts(this.#store, this.#c, replies, this.#fresh));
     if (hadFocus && !log.contains(document.activeElement)) log.focus({ preventScroll: true });
@@ -228,7 +224,7 @@ export class ThreadPage {
         offsetTop + Math.min(offsetHeight, READ_PIXELS) <= scrollTop + clientHeight,
     );
     if (!this.#isOpening) this.#loadNear();
-    if (!this.#isOpening && isLookedAt() && inSight.length) {
+    if (!this.#isOpening && isLookedAt($("details")) && inSight.length) {
       const hasSkipped =
         this.#replies.lacksUnread() || this.#replies.unread[0]?.seq < seqOf(inSight[0]);
       const isCareful = this.#hasJumped || !isLoaded || c.threads.countsIn(this.#root).calls > 0;
