@@ -51,7 +51,7 @@ enum House {
             "ShardStore", "FoundationEssentials",
         ],
         // Chat
-        "ChatModel": ["ClusterModel"],
+        "ChatModel": ["ClusterModel", "FoundationEssentials"],
         "ChatEngine": ["Secrets", "LSMTree", "ChatModel"],
         "ChatSearch": [
             "Platform", "LSMTree", "SearchIndex", "RaftCore", "Replication", "ShardStore",

@@ -23,11 +23,13 @@ struct SlackObjects: Sendable {
     /// Frameworks refuse an object that lacks a field which Slack always has. So what Magpie does
     /// not keep is there, but empty.
     func user(_ user: UserView) -> Fields {
-        let name = user.displayName
+        let (name, status) = (user.displayName, user.availability.status ?? .blank)
+        let emoji = Emoji.name(of: status.emoji).map { ":\($0):" } ?? status.emoji
         let profile: Fields = [
             "display_name": name, "display_name_normalized": name, "real_name": name,
             "real_name_normalized": name, "team": SlackID.team, "avatar_hash": "", "title": "",
-            "status_text": "", "status_emoji": "",
+            "status_text": status.text, "status_emoji": emoji,
+            "status_expiration": (status.untilMs ?? 0) / 1_000,
             "bot_id": user.isBot ? SlackID.bot(user.id) : nil,
         ]
         return [

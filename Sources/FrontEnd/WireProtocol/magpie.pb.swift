@@ -937,54 +937,239 @@ nonisolated struct WireMedia: Sendable {
   fileprivate var _height: UInt32? = nil
 }
 
-nonisolated struct WireUser: Sendable {
+nonisolated struct WireUser: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var id: String = String()
+  var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
-  var username: String = String()
+  var username: String {
+    get {_storage._username}
+    set {_uniqueStorage()._username = newValue}
+  }
 
-  var displayName: String = String()
+  var displayName: String {
+    get {_storage._displayName}
+    set {_uniqueStorage()._displayName = newValue}
+  }
 
   /// A blob id, or empty.
-  var avatar: String = String()
+  var avatar: String {
+    get {_storage._avatar}
+    set {_uniqueStorage()._avatar = newValue}
+  }
 
   /// Lets its holder load the picture for an hour at least, as long as it is this user's.
-  var avatarURL: String = String()
+  var avatarURL: String {
+    get {_storage._avatarURL}
+    set {_uniqueStorage()._avatarURL = newValue}
+  }
 
-  var guest: Bool = false
+  var guest: Bool {
+    get {_storage._guest}
+    set {_uniqueStorage()._guest = newValue}
+  }
 
-  var deleted: Bool = false
+  var deleted: Bool {
+    get {_storage._deleted}
+    set {_uniqueStorage()._deleted = newValue}
+  }
 
   /// Only in the answer to a new password.
   var signedOutDevices: UInt32 {
-    get {_signedOutDevices ?? 0}
-    set {_signedOutDevices = newValue}
+    get {_storage._signedOutDevices ?? 0}
+    set {_uniqueStorage()._signedOutDevices = newValue}
   }
   /// Returns true if `signedOutDevices` has been explicitly set.
-  var hasSignedOutDevices: Bool {self._signedOutDevices != nil}
+  var hasSignedOutDevices: Bool {_storage._signedOutDevices != nil}
   /// Clears the value of `signedOutDevices`. Subsequent reads from it will return its default value.
-  mutating func clearSignedOutDevices() {self._signedOutDevices = nil}
+  mutating func clearSignedOutDevices() {_uniqueStorage()._signedOutDevices = nil}
 
   /// The account of a program. Without a user name it is a webhook.
-  var bot: Bool = false
+  var bot: Bool {
+    get {_storage._bot}
+    set {_uniqueStorage()._bot = newValue}
+  }
 
   /// A bot's slash commands.
-  var commands: [String] = []
+  var commands: [String] {
+    get {_storage._commands}
+    set {_uniqueStorage()._commands = newValue}
+  }
 
   /// An imported account that nobody has taken over.
-  var unclaimed: Bool = false
+  var unclaimed: Bool {
+    get {_storage._unclaimed}
+    set {_uniqueStorage()._unclaimed = newValue}
+  }
 
   /// Takes part only in the conversations that others put it in.
-  var restricted: Bool = false
+  var restricted: Bool {
+    get {_storage._restricted}
+    set {_uniqueStorage()._restricted = newValue}
+  }
+
+  /// Only for those who may see the user's presence, in the frame `user` and under /v1/users and /v1/me.
+  var availability: WireAvailability {
+    get {_storage._availability ?? WireAvailability()}
+    set {_uniqueStorage()._availability = newValue}
+  }
+  /// Returns true if `availability` has been explicitly set.
+  var hasAvailability: Bool {_storage._availability != nil}
+  /// Clears the value of `availability`. Subsequent reads from it will return its default value.
+  mutating func clearAvailability() {_uniqueStorage()._availability = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _signedOutDevices: UInt32? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A user's status and quiet hours. Others see only `status` and `quiet_until_ms`.
+nonisolated struct WireAvailability: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var status: WireUserStatus {
+    get {_status ?? WireUserStatus()}
+    set {_status = newValue}
+  }
+  /// Returns true if `status` has been explicitly set.
+  var hasStatus: Bool {self._status != nil}
+  /// Clears the value of `status`. Subsequent reads from it will return its default value.
+  mutating func clearStatus() {self._status = nil}
+
+  /// The end of a pause; 0 ends it now.
+  var pausedUntilMs: UInt64 {
+    get {_pausedUntilMs ?? 0}
+    set {_pausedUntilMs = newValue}
+  }
+  /// Returns true if `pausedUntilMs` has been explicitly set.
+  var hasPausedUntilMs: Bool {self._pausedUntilMs != nil}
+  /// Clears the value of `pausedUntilMs`. Subsequent reads from it will return its default value.
+  mutating func clearPausedUntilMs() {self._pausedUntilMs = nil}
+
+  var plan: WireQuietPlan {
+    get {_plan ?? WireQuietPlan()}
+    set {_plan = newValue}
+  }
+  /// Returns true if `plan` has been explicitly set.
+  var hasPlan: Bool {self._plan != nil}
+  /// Clears the value of `plan`. Subsequent reads from it will return its default value.
+  mutating func clearPlan() {self._plan = nil}
+
+  var exceptions: WireQuietExceptions {
+    get {_exceptions ?? WireQuietExceptions()}
+    set {_exceptions = newValue}
+  }
+  /// Returns true if `exceptions` has been explicitly set.
+  var hasExceptions: Bool {self._exceptions != nil}
+  /// Clears the value of `exceptions`. Subsequent reads from it will return its default value.
+  mutating func clearExceptions() {self._exceptions = nil}
+
+  /// Only about others: they are quiet now, so the asker's direct messages do not notify them until then.
+  var quietUntilMs: UInt64 {
+    get {_quietUntilMs ?? 0}
+    set {_quietUntilMs = newValue}
+  }
+  /// Returns true if `quietUntilMs` has been explicitly set.
+  var hasQuietUntilMs: Bool {self._quietUntilMs != nil}
+  /// Clears the value of `quietUntilMs`. Subsequent reads from it will return its default value.
+  mutating func clearQuietUntilMs() {self._quietUntilMs = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _status: WireUserStatus? = nil
+  fileprivate var _pausedUntilMs: UInt64? = nil
+  fileprivate var _plan: WireQuietPlan? = nil
+  fileprivate var _exceptions: WireQuietExceptions? = nil
+  fileprivate var _quietUntilMs: UInt64? = nil
+}
+
+nonisolated struct WireUserStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// One emoji, or empty.
+  var emoji: String = String()
+
+  /// Plain text of up to 100 characters, on one line.
+  var text: String = String()
+
+  /// Readers hide the status from then on.
+  var untilMs: UInt64 {
+    get {_untilMs ?? 0}
+    set {_untilMs = newValue}
+  }
+  /// Returns true if `untilMs` has been explicitly set.
+  var hasUntilMs: Bool {self._untilMs != nil}
+  /// Clears the value of `untilMs`. Subsequent reads from it will return its default value.
+  mutating func clearUntilMs() {self._untilMs = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _untilMs: UInt64? = nil
+}
+
+/// The hours of each week in which nothing notifies the user.
+nonisolated struct WireQuietPlan: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of a time zone, such as Europe/Berlin.
+  var zone: String = String()
+
+  var periods: [WireQuietPeriod] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireQuietPeriod: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The days on which it begins, from 1 (Monday) to 7 (Sunday).
+  var days: [UInt32] = []
+
+  /// Minutes since midnight.
+  var startMinute: UInt32 = 0
+
+  /// Minutes since midnight, on the next day unless it is after the start.
+  var endMinute: UInt32 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// The people and conversations that notify the user during a pause or quiet hours.
+nonisolated struct WireQuietExceptions: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var people: [String] = []
+
+  var conversations: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireDevice: Sendable {
@@ -3417,56 +3602,38 @@ nonisolated struct WireNewSession: Sendable {
   fileprivate var _code: String? = nil
 }
 
-nonisolated struct WireSignedIn: @unchecked Sendable {
+nonisolated struct WireSignedIn: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var user: WireUser {
-    get {_storage._user ?? WireUser()}
-    set {_uniqueStorage()._user = newValue}
+    get {_user ?? WireUser()}
+    set {_user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {_storage._user != nil}
+  var hasUser: Bool {self._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {_uniqueStorage()._user = nil}
+  mutating func clearUser() {self._user = nil}
 
-  var device: String {
-    get {_storage._device}
-    set {_uniqueStorage()._device = newValue}
-  }
+  var device: String = String()
 
-  var token: String {
-    get {_storage._token}
-    set {_uniqueStorage()._token = newValue}
-  }
+  var token: String = String()
 
-  var expiresAtMs: UInt64 {
-    get {_storage._expiresAtMs}
-    set {_uniqueStorage()._expiresAtMs = newValue}
-  }
+  var expiresAtMs: UInt64 = 0
 
-  var websocketURL: String {
-    get {_storage._websocketURL}
-    set {_uniqueStorage()._websocketURL = newValue}
-  }
+  var websocketURL: String = String()
 
-  var nodes: [WireNode] {
-    get {_storage._nodes}
-    set {_uniqueStorage()._nodes = newValue}
-  }
+  var nodes: [WireNode] = []
 
   /// The token can only set up a second factor, until that is done.
-  var needsSecondFactor: Bool {
-    get {_storage._needsSecondFactor}
-    set {_uniqueStorage()._needsSecondFactor = newValue}
-  }
+  var needsSecondFactor: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _user: WireUser? = nil
 }
 
 nonisolated struct WireTicket: Sendable {
@@ -3483,70 +3650,57 @@ nonisolated struct WireTicket: Sendable {
   init() {}
 }
 
-nonisolated struct WireMe: @unchecked Sendable {
+nonisolated struct WireMe: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var user: WireUser {
-    get {_storage._user ?? WireUser()}
-    set {_uniqueStorage()._user = newValue}
+    get {_user ?? WireUser()}
+    set {_user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {_storage._user != nil}
+  var hasUser: Bool {self._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {_uniqueStorage()._user = nil}
+  mutating func clearUser() {self._user = nil}
 
-  var device: String {
-    get {_storage._device}
-    set {_uniqueStorage()._device = newValue}
-  }
+  var device: String = String()
 
-  var websocketURL: String {
-    get {_storage._websocketURL}
-    set {_uniqueStorage()._websocketURL = newValue}
-  }
+  var websocketURL: String = String()
 
-  var nodes: [WireNode] {
-    get {_storage._nodes}
-    set {_uniqueStorage()._nodes = newValue}
-  }
+  var nodes: [WireNode] = []
 
   var limits: WireLimits {
-    get {_storage._limits ?? WireLimits()}
-    set {_uniqueStorage()._limits = newValue}
+    get {_limits ?? WireLimits()}
+    set {_limits = newValue}
   }
   /// Returns true if `limits` has been explicitly set.
-  var hasLimits: Bool {_storage._limits != nil}
+  var hasLimits: Bool {self._limits != nil}
   /// Clears the value of `limits`. Subsequent reads from it will return its default value.
-  mutating func clearLimits() {_uniqueStorage()._limits = nil}
+  mutating func clearLimits() {self._limits = nil}
 
   /// The Jitsi server for calls, if the operator has named one.
-  var jitsiURL: String {
-    get {_storage._jitsiURL}
-    set {_uniqueStorage()._jitsiURL = newValue}
-  }
+  var jitsiURL: String = String()
 
   /// The operator lets people set up encryption and turn it on.
-  var encryption: Bool {
-    get {_storage._encryption}
-    set {_uniqueStorage()._encryption = newValue}
-  }
+  var encryption: Bool = false
 
   var usage: WireUsage {
-    get {_storage._usage ?? WireUsage()}
-    set {_uniqueStorage()._usage = newValue}
+    get {_usage ?? WireUsage()}
+    set {_usage = newValue}
   }
   /// Returns true if `usage` has been explicitly set.
-  var hasUsage: Bool {_storage._usage != nil}
+  var hasUsage: Bool {self._usage != nil}
   /// Clears the value of `usage`. Subsequent reads from it will return its default value.
-  mutating func clearUsage() {_uniqueStorage()._usage = nil}
+  mutating func clearUsage() {self._usage = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _user: WireUser? = nil
+  fileprivate var _limits: WireLimits? = nil
+  fileprivate var _usage: WireUsage? = nil
 }
 
 /// How much of their quota a user's files take.
@@ -4367,120 +4521,109 @@ nonisolated struct WireRegistration: Sendable {
   fileprivate var _provider: String? = nil
 }
 
-nonisolated struct WireAccount: @unchecked Sendable {
+nonisolated struct WireAccount: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var user: WireUser {
-    get {_storage._user ?? WireUser()}
-    set {_uniqueStorage()._user = newValue}
+    get {_user ?? WireUser()}
+    set {_user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {_storage._user != nil}
+  var hasUser: Bool {self._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {_uniqueStorage()._user = nil}
+  mutating func clearUser() {self._user = nil}
 
   var disabled: Bool {
-    get {_storage._disabled ?? false}
-    set {_uniqueStorage()._disabled = newValue}
+    get {_disabled ?? false}
+    set {_disabled = newValue}
   }
   /// Returns true if `disabled` has been explicitly set.
-  var hasDisabled: Bool {_storage._disabled != nil}
+  var hasDisabled: Bool {self._disabled != nil}
   /// Clears the value of `disabled`. Subsequent reads from it will return its default value.
-  mutating func clearDisabled() {_uniqueStorage()._disabled = nil}
+  mutating func clearDisabled() {self._disabled = nil}
 
   var `operator`: Bool {
-    get {_storage._operator ?? false}
-    set {_uniqueStorage()._operator = newValue}
+    get {_operator ?? false}
+    set {_operator = newValue}
   }
   /// Returns true if ``operator`` has been explicitly set.
-  var hasOperator: Bool {_storage._operator != nil}
+  var hasOperator: Bool {self._operator != nil}
   /// Clears the value of ``operator``. Subsequent reads from it will return its default value.
-  mutating func clearOperator() {_uniqueStorage()._operator = nil}
+  mutating func clearOperator() {self._operator = nil}
 
   var provider: Bool {
-    get {_storage._provider ?? false}
-    set {_uniqueStorage()._provider = newValue}
+    get {_provider ?? false}
+    set {_provider = newValue}
   }
   /// Returns true if `provider` has been explicitly set.
-  var hasProvider: Bool {_storage._provider != nil}
+  var hasProvider: Bool {self._provider != nil}
   /// Clears the value of `provider`. Subsequent reads from it will return its default value.
-  mutating func clearProvider() {_uniqueStorage()._provider = nil}
+  mutating func clearProvider() {self._provider = nil}
 
   var mayInvite: Bool {
-    get {_storage._mayInvite ?? false}
-    set {_uniqueStorage()._mayInvite = newValue}
+    get {_mayInvite ?? false}
+    set {_mayInvite = newValue}
   }
   /// Returns true if `mayInvite` has been explicitly set.
-  var hasMayInvite: Bool {_storage._mayInvite != nil}
+  var hasMayInvite: Bool {self._mayInvite != nil}
   /// Clears the value of `mayInvite`. Subsequent reads from it will return its default value.
-  mutating func clearMayInvite() {_uniqueStorage()._mayInvite = nil}
+  mutating func clearMayInvite() {self._mayInvite = nil}
 
   var guestUntilMs: UInt64 {
-    get {_storage._guestUntilMs ?? 0}
-    set {_uniqueStorage()._guestUntilMs = newValue}
+    get {_guestUntilMs ?? 0}
+    set {_guestUntilMs = newValue}
   }
   /// Returns true if `guestUntilMs` has been explicitly set.
-  var hasGuestUntilMs: Bool {_storage._guestUntilMs != nil}
+  var hasGuestUntilMs: Bool {self._guestUntilMs != nil}
   /// Clears the value of `guestUntilMs`. Subsequent reads from it will return its default value.
-  mutating func clearGuestUntilMs() {_uniqueStorage()._guestUntilMs = nil}
+  mutating func clearGuestUntilMs() {self._guestUntilMs = nil}
 
-  var lastSeenVisibility: WireLastSeenVisibility.Value {
-    get {_storage._lastSeenVisibility}
-    set {_uniqueStorage()._lastSeenVisibility = newValue}
-  }
+  var lastSeenVisibility: WireLastSeenVisibility.Value = .unspecified
 
-  var whoMayWrite: WireCircle.Value {
-    get {_storage._whoMayWrite}
-    set {_uniqueStorage()._whoMayWrite = newValue}
-  }
+  var whoMayWrite: WireCircle.Value = .unspecified
 
-  var whoMayAdd: WireCircle.Value {
-    get {_storage._whoMayAdd}
-    set {_uniqueStorage()._whoMayAdd = newValue}
-  }
+  var whoMayAdd: WireCircle.Value = .unspecified
 
   var devices: UInt32 {
-    get {_storage._devices ?? 0}
-    set {_uniqueStorage()._devices = newValue}
+    get {_devices ?? 0}
+    set {_devices = newValue}
   }
   /// Returns true if `devices` has been explicitly set.
-  var hasDevices: Bool {_storage._devices != nil}
+  var hasDevices: Bool {self._devices != nil}
   /// Clears the value of `devices`. Subsequent reads from it will return its default value.
-  mutating func clearDevices() {_uniqueStorage()._devices = nil}
+  mutating func clearDevices() {self._devices = nil}
 
   /// Absent in lists.
   var usage: WireUsage {
-    get {_storage._usage ?? WireUsage()}
-    set {_uniqueStorage()._usage = newValue}
+    get {_usage ?? WireUsage()}
+    set {_usage = newValue}
   }
   /// Returns true if `usage` has been explicitly set.
-  var hasUsage: Bool {_storage._usage != nil}
+  var hasUsage: Bool {self._usage != nil}
   /// Clears the value of `usage`. Subsequent reads from it will return its default value.
-  mutating func clearUsage() {_uniqueStorage()._usage = nil}
+  mutating func clearUsage() {self._usage = nil}
 
   /// Only for operators: how many reports are open, up to 1,000. Absent in lists.
-  var openReports: UInt32 {
-    get {_storage._openReports}
-    set {_uniqueStorage()._openReports = newValue}
-  }
+  var openReports: UInt32 = 0
 
-  var secondFactor: Bool {
-    get {_storage._secondFactor}
-    set {_uniqueStorage()._secondFactor = newValue}
-  }
+  var secondFactor: Bool = false
 
-  var encryptionOffered: Bool {
-    get {_storage._encryptionOffered}
-    set {_uniqueStorage()._encryptionOffered = newValue}
-  }
+  var encryptionOffered: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _user: WireUser? = nil
+  fileprivate var _disabled: Bool? = nil
+  fileprivate var _operator: Bool? = nil
+  fileprivate var _provider: Bool? = nil
+  fileprivate var _mayInvite: Bool? = nil
+  fileprivate var _guestUntilMs: UInt64? = nil
+  fileprivate var _devices: UInt32? = nil
+  fileprivate var _usage: WireUsage? = nil
 }
 
 nonisolated struct WireAccounts: Sendable {
@@ -4549,112 +4692,93 @@ nonisolated struct WireFriends: Sendable {
   fileprivate var _cursor: String? = nil
 }
 
-nonisolated struct WireInvite: @unchecked Sendable {
+nonisolated struct WireInvite: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var code: String {
-    get {_storage._code}
-    set {_uniqueStorage()._code = newValue}
-  }
+  var code: String = String()
 
-  var url: String {
-    get {_storage._url}
-    set {_uniqueStorage()._url = newValue}
-  }
+  var url: String = String()
 
   var by: WireUser {
-    get {_storage._by ?? WireUser()}
-    set {_uniqueStorage()._by = newValue}
+    get {_by ?? WireUser()}
+    set {_by = newValue}
   }
   /// Returns true if `by` has been explicitly set.
-  var hasBy: Bool {_storage._by != nil}
+  var hasBy: Bool {self._by != nil}
   /// Clears the value of `by`. Subsequent reads from it will return its default value.
-  mutating func clearBy() {_uniqueStorage()._by = nil}
+  mutating func clearBy() {self._by = nil}
 
-  var conversation: String {
-    get {_storage._conversation}
-    set {_uniqueStorage()._conversation = newValue}
-  }
+  var conversation: String = String()
 
-  var title: String {
-    get {_storage._title}
-    set {_uniqueStorage()._title = newValue}
-  }
+  var title: String = String()
 
   var uses: UInt32 {
-    get {_storage._uses ?? 0}
-    set {_uniqueStorage()._uses = newValue}
+    get {_uses ?? 0}
+    set {_uses = newValue}
   }
   /// Returns true if `uses` has been explicitly set.
-  var hasUses: Bool {_storage._uses != nil}
+  var hasUses: Bool {self._uses != nil}
   /// Clears the value of `uses`. Subsequent reads from it will return its default value.
-  mutating func clearUses() {_uniqueStorage()._uses = nil}
+  mutating func clearUses() {self._uses = nil}
 
   var used: UInt32 {
-    get {_storage._used ?? 0}
-    set {_uniqueStorage()._used = newValue}
+    get {_used ?? 0}
+    set {_used = newValue}
   }
   /// Returns true if `used` has been explicitly set.
-  var hasUsed: Bool {_storage._used != nil}
+  var hasUsed: Bool {self._used != nil}
   /// Clears the value of `used`. Subsequent reads from it will return its default value.
-  mutating func clearUsed() {_uniqueStorage()._used = nil}
+  mutating func clearUsed() {self._used = nil}
 
   var expiresMs: UInt64 {
-    get {_storage._expiresMs ?? 0}
-    set {_uniqueStorage()._expiresMs = newValue}
+    get {_expiresMs ?? 0}
+    set {_expiresMs = newValue}
   }
   /// Returns true if `expiresMs` has been explicitly set.
-  var hasExpiresMs: Bool {_storage._expiresMs != nil}
+  var hasExpiresMs: Bool {self._expiresMs != nil}
   /// Clears the value of `expiresMs`. Subsequent reads from it will return its default value.
-  mutating func clearExpiresMs() {_uniqueStorage()._expiresMs = nil}
+  mutating func clearExpiresMs() {self._expiresMs = nil}
 
   var guestUntilMs: UInt64 {
-    get {_storage._guestUntilMs ?? 0}
-    set {_uniqueStorage()._guestUntilMs = newValue}
+    get {_guestUntilMs ?? 0}
+    set {_guestUntilMs = newValue}
   }
   /// Returns true if `guestUntilMs` has been explicitly set.
-  var hasGuestUntilMs: Bool {_storage._guestUntilMs != nil}
+  var hasGuestUntilMs: Bool {self._guestUntilMs != nil}
   /// Clears the value of `guestUntilMs`. Subsequent reads from it will return its default value.
-  mutating func clearGuestUntilMs() {_uniqueStorage()._guestUntilMs = nil}
+  mutating func clearGuestUntilMs() {self._guestUntilMs = nil}
 
   /// Of the group, and only when one invitation is asked for.
-  var memberCount: UInt64 {
-    get {_storage._memberCount}
-    set {_uniqueStorage()._memberCount = newValue}
-  }
+  var memberCount: UInt64 = 0
 
-  var members: [WireUser] {
-    get {_storage._members}
-    set {_uniqueStorage()._members = newValue}
-  }
+  var members: [WireUser] = []
 
-  var avatarURL: String {
-    get {_storage._avatarURL}
-    set {_uniqueStorage()._avatarURL = newValue}
-  }
+  var avatarURL: String = String()
 
-  var description_p: String {
-    get {_storage._description_p}
-    set {_uniqueStorage()._description_p = newValue}
-  }
+  var description_p: String = String()
 
   /// The imported account that it gives to whoever uses it.
   var account: WireUser {
-    get {_storage._account ?? WireUser()}
-    set {_uniqueStorage()._account = newValue}
+    get {_account ?? WireUser()}
+    set {_account = newValue}
   }
   /// Returns true if `account` has been explicitly set.
-  var hasAccount: Bool {_storage._account != nil}
+  var hasAccount: Bool {self._account != nil}
   /// Clears the value of `account`. Subsequent reads from it will return its default value.
-  mutating func clearAccount() {_uniqueStorage()._account = nil}
+  mutating func clearAccount() {self._account = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _by: WireUser? = nil
+  fileprivate var _uses: UInt32? = nil
+  fileprivate var _used: UInt32? = nil
+  fileprivate var _expiresMs: UInt64? = nil
+  fileprivate var _guestUntilMs: UInt64? = nil
+  fileprivate var _account: WireUser? = nil
 }
 
 nonisolated struct WireInvites: Sendable {
@@ -4759,87 +4883,72 @@ nonisolated struct WireNewReport: Sendable {
   init() {}
 }
 
-nonisolated struct WireReport: @unchecked Sendable {
+nonisolated struct WireReport: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var id: String {
-    get {_storage._id}
-    set {_uniqueStorage()._id = newValue}
-  }
+  var id: String = String()
 
   var by: WireUser {
-    get {_storage._by ?? WireUser()}
-    set {_uniqueStorage()._by = newValue}
+    get {_by ?? WireUser()}
+    set {_by = newValue}
   }
   /// Returns true if `by` has been explicitly set.
-  var hasBy: Bool {_storage._by != nil}
+  var hasBy: Bool {self._by != nil}
   /// Clears the value of `by`. Subsequent reads from it will return its default value.
-  mutating func clearBy() {_uniqueStorage()._by = nil}
+  mutating func clearBy() {self._by = nil}
 
   var user: WireUser {
-    get {_storage._user ?? WireUser()}
-    set {_uniqueStorage()._user = newValue}
+    get {_user ?? WireUser()}
+    set {_user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {_storage._user != nil}
+  var hasUser: Bool {self._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {_uniqueStorage()._user = nil}
+  mutating func clearUser() {self._user = nil}
 
   var reason: String {
-    get {_storage._reason ?? String()}
-    set {_uniqueStorage()._reason = newValue}
+    get {_reason ?? String()}
+    set {_reason = newValue}
   }
   /// Returns true if `reason` has been explicitly set.
-  var hasReason: Bool {_storage._reason != nil}
+  var hasReason: Bool {self._reason != nil}
   /// Clears the value of `reason`. Subsequent reads from it will return its default value.
-  mutating func clearReason() {_uniqueStorage()._reason = nil}
+  mutating func clearReason() {self._reason = nil}
 
-  var atMs: UInt64 {
-    get {_storage._atMs}
-    set {_uniqueStorage()._atMs = newValue}
-  }
+  var atMs: UInt64 = 0
 
   var entry: WireEntry {
-    get {_storage._entry ?? WireEntry()}
-    set {_uniqueStorage()._entry = newValue}
+    get {_entry ?? WireEntry()}
+    set {_entry = newValue}
   }
   /// Returns true if `entry` has been explicitly set.
-  var hasEntry: Bool {_storage._entry != nil}
+  var hasEntry: Bool {self._entry != nil}
   /// Clears the value of `entry`. Subsequent reads from it will return its default value.
-  mutating func clearEntry() {_uniqueStorage()._entry = nil}
+  mutating func clearEntry() {self._entry = nil}
 
   /// What the message said when it was reported; absent after 30 days.
-  var text: String {
-    get {_storage._text}
-    set {_uniqueStorage()._text = newValue}
-  }
+  var text: String = String()
 
   /// The message was encrypted, so only the reporter says that `text` was its text.
-  var quoted: Bool {
-    get {_storage._quoted}
-    set {_uniqueStorage()._quoted = newValue}
-  }
+  var quoted: Bool = false
 
   /// The title of the message's group.
-  var group: String {
-    get {_storage._group}
-    set {_uniqueStorage()._group = newValue}
-  }
+  var group: String = String()
 
   /// For a reply, the first words of its thread. Absent if the root is erased, encrypted or hidden
   /// from the reporter.
-  var threadWords: String {
-    get {_storage._threadWords}
-    set {_uniqueStorage()._threadWords = newValue}
-  }
+  var threadWords: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _by: WireUser? = nil
+  fileprivate var _user: WireUser? = nil
+  fileprivate var _reason: String? = nil
+  fileprivate var _entry: WireEntry? = nil
 }
 
 nonisolated struct WireReports: Sendable {
@@ -5113,58 +5222,40 @@ nonisolated struct WireSecondFactorProof: Sendable {
 }
 
 /// An incoming webhook. `id` and `name` are those of its account.
-nonisolated struct WireWebhook: @unchecked Sendable {
+nonisolated struct WireWebhook: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var id: String {
-    get {_storage._id}
-    set {_uniqueStorage()._id = newValue}
-  }
+  var id: String = String()
 
-  var name: String {
-    get {_storage._name}
-    set {_uniqueStorage()._name = newValue}
-  }
+  var name: String = String()
 
-  var conversation: String {
-    get {_storage._conversation}
-    set {_uniqueStorage()._conversation = newValue}
-  }
+  var conversation: String = String()
 
   /// Absent if an operator made it.
   var by: WireUser {
-    get {_storage._by ?? WireUser()}
-    set {_uniqueStorage()._by = newValue}
+    get {_by ?? WireUser()}
+    set {_by = newValue}
   }
   /// Returns true if `by` has been explicitly set.
-  var hasBy: Bool {_storage._by != nil}
+  var hasBy: Bool {self._by != nil}
   /// Clears the value of `by`. Subsequent reads from it will return its default value.
-  mutating func clearBy() {_uniqueStorage()._by = nil}
+  mutating func clearBy() {self._by = nil}
 
-  var createdAtMs: UInt64 {
-    get {_storage._createdAtMs}
-    set {_uniqueStorage()._createdAtMs = newValue}
-  }
+  var createdAtMs: UInt64 = 0
 
   /// Only in the answer that makes it.
-  var url: String {
-    get {_storage._url}
-    set {_uniqueStorage()._url = newValue}
-  }
+  var url: String = String()
 
   /// The title of its group.
-  var title: String {
-    get {_storage._title}
-    set {_uniqueStorage()._title = newValue}
-  }
+  var title: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _by: WireUser? = nil
 }
 
 nonisolated struct WireWebhooks: Sendable {
@@ -5208,58 +5299,40 @@ nonisolated struct WireNewWebhook: Sendable {
   init() {}
 }
 
-nonisolated struct WireBot: @unchecked Sendable {
+nonisolated struct WireBot: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var user: WireUser {
-    get {_storage._user ?? WireUser()}
-    set {_uniqueStorage()._user = newValue}
+    get {_user ?? WireUser()}
+    set {_user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {_storage._user != nil}
+  var hasUser: Bool {self._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {_uniqueStorage()._user = nil}
+  mutating func clearUser() {self._user = nil}
 
   /// Absent if the bot takes its events by Socket Mode.
-  var eventsURL: String {
-    get {_storage._eventsURL}
-    set {_uniqueStorage()._eventsURL = newValue}
-  }
+  var eventsURL: String = String()
 
-  var commands: [String] {
-    get {_storage._commands}
-    set {_uniqueStorage()._commands = newValue}
-  }
+  var commands: [String] = []
 
   /// The three secrets are only in the answer that makes them.
-  var token: String {
-    get {_storage._token}
-    set {_uniqueStorage()._token = newValue}
-  }
+  var token: String = String()
 
-  var appToken: String {
-    get {_storage._appToken}
-    set {_uniqueStorage()._appToken = newValue}
-  }
+  var appToken: String = String()
 
-  var signingSecret: String {
-    get {_storage._signingSecret}
-    set {_uniqueStorage()._signingSecret = newValue}
-  }
+  var signingSecret: String = String()
 
   /// Its account was disabled or signed out, so it needs a new token.
-  var signedOut: Bool {
-    get {_storage._signedOut}
-    set {_uniqueStorage()._signedOut = newValue}
-  }
+  var signedOut: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _user: WireUser? = nil
 }
 
 nonisolated struct WireBots: Sendable {
@@ -6383,7 +6456,161 @@ nonisolated extension WireMedia: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".User"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}username\0\u{3}display_name\0\u{1}avatar\0\u{3}avatar_url\0\u{1}guest\0\u{1}deleted\0\u{3}signed_out_devices\0\u{1}bot\0\u{1}commands\0\u{1}unclaimed\0\u{1}restricted\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}username\0\u{3}display_name\0\u{1}avatar\0\u{3}avatar_url\0\u{1}guest\0\u{1}deleted\0\u{3}signed_out_devices\0\u{1}bot\0\u{1}commands\0\u{1}unclaimed\0\u{1}restricted\0\u{1}availability\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _username: String = String()
+    var _displayName: String = String()
+    var _avatar: String = String()
+    var _avatarURL: String = String()
+    var _guest: Bool = false
+    var _deleted: Bool = false
+    var _signedOutDevices: UInt32? = nil
+    var _bot: Bool = false
+    var _commands: [String] = []
+    var _unclaimed: Bool = false
+    var _restricted: Bool = false
+    var _availability: WireAvailability? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _username = source._username
+      _displayName = source._displayName
+      _avatar = source._avatar
+      _avatarURL = source._avatarURL
+      _guest = source._guest
+      _deleted = source._deleted
+      _signedOutDevices = source._signedOutDevices
+      _bot = source._bot
+      _commands = source._commands
+      _unclaimed = source._unclaimed
+      _restricted = source._restricted
+      _availability = source._availability
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._username) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._displayName) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._avatar) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._avatarURL) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._guest) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._deleted) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._signedOutDevices) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._bot) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._commands) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._unclaimed) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._restricted) }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._availability) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      if !_storage._username.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._username, fieldNumber: 2)
+      }
+      if !_storage._displayName.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._displayName, fieldNumber: 3)
+      }
+      if !_storage._avatar.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._avatar, fieldNumber: 4)
+      }
+      if !_storage._avatarURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._avatarURL, fieldNumber: 5)
+      }
+      if _storage._guest != false {
+        try visitor.visitSingularBoolField(value: _storage._guest, fieldNumber: 6)
+      }
+      if _storage._deleted != false {
+        try visitor.visitSingularBoolField(value: _storage._deleted, fieldNumber: 7)
+      }
+      try { if let v = _storage._signedOutDevices {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 8)
+      } }()
+      if _storage._bot != false {
+        try visitor.visitSingularBoolField(value: _storage._bot, fieldNumber: 9)
+      }
+      if !_storage._commands.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._commands, fieldNumber: 10)
+      }
+      if _storage._unclaimed != false {
+        try visitor.visitSingularBoolField(value: _storage._unclaimed, fieldNumber: 11)
+      }
+      if _storage._restricted != false {
+        try visitor.visitSingularBoolField(value: _storage._restricted, fieldNumber: 12)
+      }
+      try { if let v = _storage._availability {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUser, rhs: WireUser) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._username != rhs_storage._username {return false}
+        if _storage._displayName != rhs_storage._displayName {return false}
+        if _storage._avatar != rhs_storage._avatar {return false}
+        if _storage._avatarURL != rhs_storage._avatarURL {return false}
+        if _storage._guest != rhs_storage._guest {return false}
+        if _storage._deleted != rhs_storage._deleted {return false}
+        if _storage._signedOutDevices != rhs_storage._signedOutDevices {return false}
+        if _storage._bot != rhs_storage._bot {return false}
+        if _storage._commands != rhs_storage._commands {return false}
+        if _storage._unclaimed != rhs_storage._unclaimed {return false}
+        if _storage._restricted != rhs_storage._restricted {return false}
+        if _storage._availability != rhs_storage._availability {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAvailability: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Availability"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{3}paused_until_ms\0\u{1}plan\0\u{1}exceptions\0\u{3}quiet_until_ms\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6391,18 +6618,11 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.username) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.displayName) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.avatar) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.avatarURL) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.guest) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.deleted) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self._signedOutDevices) }()
-      case 9: try { try decoder.decodeSingularBoolField(value: &self.bot) }()
-      case 10: try { try decoder.decodeRepeatedStringField(value: &self.commands) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.unclaimed) }()
-      case 12: try { try decoder.decodeSingularBoolField(value: &self.restricted) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._status) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._pausedUntilMs) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._plan) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._exceptions) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self._quietUntilMs) }()
       default: break
       }
     }
@@ -6413,58 +6633,184 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.id.isEmpty {
-      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
-    }
-    if !self.username.isEmpty {
-      try visitor.visitSingularStringField(value: self.username, fieldNumber: 2)
-    }
-    if !self.displayName.isEmpty {
-      try visitor.visitSingularStringField(value: self.displayName, fieldNumber: 3)
-    }
-    if !self.avatar.isEmpty {
-      try visitor.visitSingularStringField(value: self.avatar, fieldNumber: 4)
-    }
-    if !self.avatarURL.isEmpty {
-      try visitor.visitSingularStringField(value: self.avatarURL, fieldNumber: 5)
-    }
-    if self.guest != false {
-      try visitor.visitSingularBoolField(value: self.guest, fieldNumber: 6)
-    }
-    if self.deleted != false {
-      try visitor.visitSingularBoolField(value: self.deleted, fieldNumber: 7)
-    }
-    try { if let v = self._signedOutDevices {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 8)
+    try { if let v = self._status {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    if self.bot != false {
-      try visitor.visitSingularBoolField(value: self.bot, fieldNumber: 9)
+    try { if let v = self._pausedUntilMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._plan {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._exceptions {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._quietUntilMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAvailability, rhs: WireAvailability) -> Bool {
+    if lhs._status != rhs._status {return false}
+    if lhs._pausedUntilMs != rhs._pausedUntilMs {return false}
+    if lhs._plan != rhs._plan {return false}
+    if lhs._exceptions != rhs._exceptions {return false}
+    if lhs._quietUntilMs != rhs._quietUntilMs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireUserStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UserStatus"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}emoji\0\u{1}text\0\u{3}until_ms\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.emoji) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._untilMs) }()
+      default: break
+      }
     }
-    if !self.commands.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.commands, fieldNumber: 10)
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.emoji.isEmpty {
+      try visitor.visitSingularStringField(value: self.emoji, fieldNumber: 1)
     }
-    if self.unclaimed != false {
-      try visitor.visitSingularBoolField(value: self.unclaimed, fieldNumber: 11)
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 2)
     }
-    if self.restricted != false {
-      try visitor.visitSingularBoolField(value: self.restricted, fieldNumber: 12)
+    try { if let v = self._untilMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUserStatus, rhs: WireUserStatus) -> Bool {
+    if lhs.emoji != rhs.emoji {return false}
+    if lhs.text != rhs.text {return false}
+    if lhs._untilMs != rhs._untilMs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireQuietPlan: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".QuietPlan"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}zone\0\u{1}periods\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.zone) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.periods) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.zone.isEmpty {
+      try visitor.visitSingularStringField(value: self.zone, fieldNumber: 1)
+    }
+    if !self.periods.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.periods, fieldNumber: 2)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireUser, rhs: WireUser) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs.username != rhs.username {return false}
-    if lhs.displayName != rhs.displayName {return false}
-    if lhs.avatar != rhs.avatar {return false}
-    if lhs.avatarURL != rhs.avatarURL {return false}
-    if lhs.guest != rhs.guest {return false}
-    if lhs.deleted != rhs.deleted {return false}
-    if lhs._signedOutDevices != rhs._signedOutDevices {return false}
-    if lhs.bot != rhs.bot {return false}
-    if lhs.commands != rhs.commands {return false}
-    if lhs.unclaimed != rhs.unclaimed {return false}
-    if lhs.restricted != rhs.restricted {return false}
+  static func ==(lhs: WireQuietPlan, rhs: WireQuietPlan) -> Bool {
+    if lhs.zone != rhs.zone {return false}
+    if lhs.periods != rhs.periods {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireQuietPeriod: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".QuietPeriod"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}days\0\u{3}start_minute\0\u{3}end_minute\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt32Field(value: &self.days) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.startMinute) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.endMinute) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.days.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.days, fieldNumber: 1)
+    }
+    if self.startMinute != 0 {
+      try visitor.visitSingularUInt32Field(value: self.startMinute, fieldNumber: 2)
+    }
+    if self.endMinute != 0 {
+      try visitor.visitSingularUInt32Field(value: self.endMinute, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireQuietPeriod, rhs: WireQuietPeriod) -> Bool {
+    if lhs.days != rhs.days {return false}
+    if lhs.startMinute != rhs.startMinute {return false}
+    if lhs.endMinute != rhs.endMinute {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireQuietExceptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".QuietExceptions"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}people\0\u{1}conversations\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.people) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.conversations) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.people.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.people, fieldNumber: 1)
+    }
+    if !self.conversations.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.conversations, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireQuietExceptions, rhs: WireQuietExceptions) -> Bool {
+    if lhs.people != rhs.people {return false}
+    if lhs.conversations != rhs.conversations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10033,109 +10379,61 @@ nonisolated extension WireSignedIn: SwiftProtobuf.Message, SwiftProtobuf._Messag
   static let protoMessageName: String = _protobuf_package + ".SignedIn"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}token\0\u{3}expires_at_ms\0\u{3}websocket_url\0\u{1}nodes\0\u{3}needs_second_factor\0")
 
-  fileprivate class _StorageClass {
-    var _user: WireUser? = nil
-    var _device: String = String()
-    var _token: String = String()
-    var _expiresAtMs: UInt64 = 0
-    var _websocketURL: String = String()
-    var _nodes: [WireNode] = []
-    var _needsSecondFactor: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _user = source._user
-      _device = source._device
-      _token = source._token
-      _expiresAtMs = source._expiresAtMs
-      _websocketURL = source._websocketURL
-      _nodes = source._nodes
-      _needsSecondFactor = source._needsSecondFactor
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._device) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._token) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresAtMs) }()
-        case 5: try { try decoder.decodeSingularStringField(value: &_storage._websocketURL) }()
-        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._nodes) }()
-        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._needsSecondFactor) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._user) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.device) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.token) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.expiresAtMs) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.websocketURL) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.nodes) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.needsSecondFactor) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._user {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._device.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._device, fieldNumber: 2)
-      }
-      if !_storage._token.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._token, fieldNumber: 3)
-      }
-      if _storage._expiresAtMs != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._expiresAtMs, fieldNumber: 4)
-      }
-      if !_storage._websocketURL.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._websocketURL, fieldNumber: 5)
-      }
-      if !_storage._nodes.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._nodes, fieldNumber: 6)
-      }
-      if _storage._needsSecondFactor != false {
-        try visitor.visitSingularBoolField(value: _storage._needsSecondFactor, fieldNumber: 7)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._user {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.device.isEmpty {
+      try visitor.visitSingularStringField(value: self.device, fieldNumber: 2)
+    }
+    if !self.token.isEmpty {
+      try visitor.visitSingularStringField(value: self.token, fieldNumber: 3)
+    }
+    if self.expiresAtMs != 0 {
+      try visitor.visitSingularUInt64Field(value: self.expiresAtMs, fieldNumber: 4)
+    }
+    if !self.websocketURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.websocketURL, fieldNumber: 5)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.nodes, fieldNumber: 6)
+    }
+    if self.needsSecondFactor != false {
+      try visitor.visitSingularBoolField(value: self.needsSecondFactor, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireSignedIn, rhs: WireSignedIn) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._user != rhs_storage._user {return false}
-        if _storage._device != rhs_storage._device {return false}
-        if _storage._token != rhs_storage._token {return false}
-        if _storage._expiresAtMs != rhs_storage._expiresAtMs {return false}
-        if _storage._websocketURL != rhs_storage._websocketURL {return false}
-        if _storage._nodes != rhs_storage._nodes {return false}
-        if _storage._needsSecondFactor != rhs_storage._needsSecondFactor {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._user != rhs._user {return false}
+    if lhs.device != rhs.device {return false}
+    if lhs.token != rhs.token {return false}
+    if lhs.expiresAtMs != rhs.expiresAtMs {return false}
+    if lhs.websocketURL != rhs.websocketURL {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.needsSecondFactor != rhs.needsSecondFactor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10180,116 +10478,66 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
   static let protoMessageName: String = _protobuf_package + ".Me"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{3}websocket_url\0\u{1}nodes\0\u{1}limits\0\u{3}jitsi_url\0\u{1}encryption\0\u{1}usage\0")
 
-  fileprivate class _StorageClass {
-    var _user: WireUser? = nil
-    var _device: String = String()
-    var _websocketURL: String = String()
-    var _nodes: [WireNode] = []
-    var _limits: WireLimits? = nil
-    var _jitsiURL: String = String()
-    var _encryption: Bool = false
-    var _usage: WireUsage? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _user = source._user
-      _device = source._device
-      _websocketURL = source._websocketURL
-      _nodes = source._nodes
-      _limits = source._limits
-      _jitsiURL = source._jitsiURL
-      _encryption = source._encryption
-      _usage = source._usage
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._device) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._websocketURL) }()
-        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._nodes) }()
-        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._limits) }()
-        case 6: try { try decoder.decodeSingularStringField(value: &_storage._jitsiURL) }()
-        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._encryption) }()
-        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._user) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.device) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.websocketURL) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.nodes) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._limits) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.jitsiURL) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.encryption) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._user {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._device.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._device, fieldNumber: 2)
-      }
-      if !_storage._websocketURL.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._websocketURL, fieldNumber: 3)
-      }
-      if !_storage._nodes.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._nodes, fieldNumber: 4)
-      }
-      try { if let v = _storage._limits {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-      } }()
-      if !_storage._jitsiURL.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._jitsiURL, fieldNumber: 6)
-      }
-      if _storage._encryption != false {
-        try visitor.visitSingularBoolField(value: _storage._encryption, fieldNumber: 7)
-      }
-      try { if let v = _storage._usage {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._user {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.device.isEmpty {
+      try visitor.visitSingularStringField(value: self.device, fieldNumber: 2)
     }
+    if !self.websocketURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.websocketURL, fieldNumber: 3)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.nodes, fieldNumber: 4)
+    }
+    try { if let v = self._limits {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if !self.jitsiURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.jitsiURL, fieldNumber: 6)
+    }
+    if self.encryption != false {
+      try visitor.visitSingularBoolField(value: self.encryption, fieldNumber: 7)
+    }
+    try { if let v = self._usage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireMe, rhs: WireMe) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._user != rhs_storage._user {return false}
-        if _storage._device != rhs_storage._device {return false}
-        if _storage._websocketURL != rhs_storage._websocketURL {return false}
-        if _storage._nodes != rhs_storage._nodes {return false}
-        if _storage._limits != rhs_storage._limits {return false}
-        if _storage._jitsiURL != rhs_storage._jitsiURL {return false}
-        if _storage._encryption != rhs_storage._encryption {return false}
-        if _storage._usage != rhs_storage._usage {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._user != rhs._user {return false}
+    if lhs.device != rhs.device {return false}
+    if lhs.websocketURL != rhs.websocketURL {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs._limits != rhs._limits {return false}
+    if lhs.jitsiURL != rhs.jitsiURL {return false}
+    if lhs.encryption != rhs.encryption {return false}
+    if lhs._usage != rhs._usage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11573,158 +11821,96 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
   static let protoMessageName: String = _protobuf_package + ".Account"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}disabled\0\u{1}operator\0\u{1}provider\0\u{3}may_invite\0\u{3}guest_until_ms\0\u{3}last_seen_visibility\0\u{3}who_may_write\0\u{3}who_may_add\0\u{1}devices\0\u{1}usage\0\u{3}open_reports\0\u{3}second_factor\0\u{3}encryption_offered\0")
 
-  fileprivate class _StorageClass {
-    var _user: WireUser? = nil
-    var _disabled: Bool? = nil
-    var _operator: Bool? = nil
-    var _provider: Bool? = nil
-    var _mayInvite: Bool? = nil
-    var _guestUntilMs: UInt64? = nil
-    var _lastSeenVisibility: WireLastSeenVisibility.Value = .unspecified
-    var _whoMayWrite: WireCircle.Value = .unspecified
-    var _whoMayAdd: WireCircle.Value = .unspecified
-    var _devices: UInt32? = nil
-    var _usage: WireUsage? = nil
-    var _openReports: UInt32 = 0
-    var _secondFactor: Bool = false
-    var _encryptionOffered: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _user = source._user
-      _disabled = source._disabled
-      _operator = source._operator
-      _provider = source._provider
-      _mayInvite = source._mayInvite
-      _guestUntilMs = source._guestUntilMs
-      _lastSeenVisibility = source._lastSeenVisibility
-      _whoMayWrite = source._whoMayWrite
-      _whoMayAdd = source._whoMayAdd
-      _devices = source._devices
-      _usage = source._usage
-      _openReports = source._openReports
-      _secondFactor = source._secondFactor
-      _encryptionOffered = source._encryptionOffered
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
-        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._disabled) }()
-        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._operator) }()
-        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._provider) }()
-        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._mayInvite) }()
-        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._guestUntilMs) }()
-        case 7: try { try decoder.decodeSingularEnumField(value: &_storage._lastSeenVisibility) }()
-        case 8: try { try decoder.decodeSingularEnumField(value: &_storage._whoMayWrite) }()
-        case 9: try { try decoder.decodeSingularEnumField(value: &_storage._whoMayAdd) }()
-        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._devices) }()
-        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
-        case 12: try { try decoder.decodeSingularUInt32Field(value: &_storage._openReports) }()
-        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._secondFactor) }()
-        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._encryptionOffered) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._user) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self._disabled) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self._operator) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self._provider) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self._mayInvite) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self._guestUntilMs) }()
+      case 7: try { try decoder.decodeSingularEnumField(value: &self.lastSeenVisibility) }()
+      case 8: try { try decoder.decodeSingularEnumField(value: &self.whoMayWrite) }()
+      case 9: try { try decoder.decodeSingularEnumField(value: &self.whoMayAdd) }()
+      case 10: try { try decoder.decodeSingularUInt32Field(value: &self._devices) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
+      case 12: try { try decoder.decodeSingularUInt32Field(value: &self.openReports) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.secondFactor) }()
+      case 14: try { try decoder.decodeSingularBoolField(value: &self.encryptionOffered) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._user {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      try { if let v = _storage._disabled {
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 2)
-      } }()
-      try { if let v = _storage._operator {
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
-      } }()
-      try { if let v = _storage._provider {
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
-      } }()
-      try { if let v = _storage._mayInvite {
-        try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
-      } }()
-      try { if let v = _storage._guestUntilMs {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
-      } }()
-      if _storage._lastSeenVisibility != .unspecified {
-        try visitor.visitSingularEnumField(value: _storage._lastSeenVisibility, fieldNumber: 7)
-      }
-      if _storage._whoMayWrite != .unspecified {
-        try visitor.visitSingularEnumField(value: _storage._whoMayWrite, fieldNumber: 8)
-      }
-      if _storage._whoMayAdd != .unspecified {
-        try visitor.visitSingularEnumField(value: _storage._whoMayAdd, fieldNumber: 9)
-      }
-      try { if let v = _storage._devices {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 10)
-      } }()
-      try { if let v = _storage._usage {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-      } }()
-      if _storage._openReports != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._openReports, fieldNumber: 12)
-      }
-      if _storage._secondFactor != false {
-        try visitor.visitSingularBoolField(value: _storage._secondFactor, fieldNumber: 13)
-      }
-      if _storage._encryptionOffered != false {
-        try visitor.visitSingularBoolField(value: _storage._encryptionOffered, fieldNumber: 14)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._user {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._disabled {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._operator {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._provider {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._mayInvite {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._guestUntilMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    } }()
+    if self.lastSeenVisibility != .unspecified {
+      try visitor.visitSingularEnumField(value: self.lastSeenVisibility, fieldNumber: 7)
+    }
+    if self.whoMayWrite != .unspecified {
+      try visitor.visitSingularEnumField(value: self.whoMayWrite, fieldNumber: 8)
+    }
+    if self.whoMayAdd != .unspecified {
+      try visitor.visitSingularEnumField(value: self.whoMayAdd, fieldNumber: 9)
+    }
+    try { if let v = self._devices {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 10)
+    } }()
+    try { if let v = self._usage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
+    if self.openReports != 0 {
+      try visitor.visitSingularUInt32Field(value: self.openReports, fieldNumber: 12)
+    }
+    if self.secondFactor != false {
+      try visitor.visitSingularBoolField(value: self.secondFactor, fieldNumber: 13)
+    }
+    if self.encryptionOffered != false {
+      try visitor.visitSingularBoolField(value: self.encryptionOffered, fieldNumber: 14)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireAccount, rhs: WireAccount) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._user != rhs_storage._user {return false}
-        if _storage._disabled != rhs_storage._disabled {return false}
-        if _storage._operator != rhs_storage._operator {return false}
-        if _storage._provider != rhs_storage._provider {return false}
-        if _storage._mayInvite != rhs_storage._mayInvite {return false}
-        if _storage._guestUntilMs != rhs_storage._guestUntilMs {return false}
-        if _storage._lastSeenVisibility != rhs_storage._lastSeenVisibility {return false}
-        if _storage._whoMayWrite != rhs_storage._whoMayWrite {return false}
-        if _storage._whoMayAdd != rhs_storage._whoMayAdd {return false}
-        if _storage._devices != rhs_storage._devices {return false}
-        if _storage._usage != rhs_storage._usage {return false}
-        if _storage._openReports != rhs_storage._openReports {return false}
-        if _storage._secondFactor != rhs_storage._secondFactor {return false}
-        if _storage._encryptionOffered != rhs_storage._encryptionOffered {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._user != rhs._user {return false}
+    if lhs._disabled != rhs._disabled {return false}
+    if lhs._operator != rhs._operator {return false}
+    if lhs._provider != rhs._provider {return false}
+    if lhs._mayInvite != rhs._mayInvite {return false}
+    if lhs._guestUntilMs != rhs._guestUntilMs {return false}
+    if lhs.lastSeenVisibility != rhs.lastSeenVisibility {return false}
+    if lhs.whoMayWrite != rhs.whoMayWrite {return false}
+    if lhs.whoMayAdd != rhs.whoMayAdd {return false}
+    if lhs._devices != rhs._devices {return false}
+    if lhs._usage != rhs._usage {return false}
+    if lhs.openReports != rhs.openReports {return false}
+    if lhs.secondFactor != rhs.secondFactor {return false}
+    if lhs.encryptionOffered != rhs.encryptionOffered {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11857,158 +12043,96 @@ nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageI
   static let protoMessageName: String = _protobuf_package + ".Invite"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}url\0\u{1}by\0\u{1}conversation\0\u{1}title\0\u{1}uses\0\u{1}used\0\u{3}expires_ms\0\u{3}guest_until_ms\0\u{3}member_count\0\u{1}members\0\u{3}avatar_url\0\u{1}description\0\u{1}account\0")
 
-  fileprivate class _StorageClass {
-    var _code: String = String()
-    var _url: String = String()
-    var _by: WireUser? = nil
-    var _conversation: String = String()
-    var _title: String = String()
-    var _uses: UInt32? = nil
-    var _used: UInt32? = nil
-    var _expiresMs: UInt64? = nil
-    var _guestUntilMs: UInt64? = nil
-    var _memberCount: UInt64 = 0
-    var _members: [WireUser] = []
-    var _avatarURL: String = String()
-    var _description_p: String = String()
-    var _account: WireUser? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _code = source._code
-      _url = source._url
-      _by = source._by
-      _conversation = source._conversation
-      _title = source._title
-      _uses = source._uses
-      _used = source._used
-      _expiresMs = source._expiresMs
-      _guestUntilMs = source._guestUntilMs
-      _memberCount = source._memberCount
-      _members = source._members
-      _avatarURL = source._avatarURL
-      _description_p = source._description_p
-      _account = source._account
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._code) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._url) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._by) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._conversation) }()
-        case 5: try { try decoder.decodeSingularStringField(value: &_storage._title) }()
-        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._uses) }()
-        case 7: try { try decoder.decodeSingularUInt32Field(value: &_storage._used) }()
-        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresMs) }()
-        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._guestUntilMs) }()
-        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._memberCount) }()
-        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
-        case 12: try { try decoder.decodeSingularStringField(value: &_storage._avatarURL) }()
-        case 13: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
-        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._account) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.code) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.url) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._by) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.title) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self._uses) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self._used) }()
+      case 8: try { try decoder.decodeSingularUInt64Field(value: &self._expiresMs) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self._guestUntilMs) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.memberCount) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self.avatarURL) }()
+      case 13: try { try decoder.decodeSingularStringField(value: &self.description_p) }()
+      case 14: try { try decoder.decodeSingularMessageField(value: &self._account) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._code.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._code, fieldNumber: 1)
-      }
-      if !_storage._url.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._url, fieldNumber: 2)
-      }
-      try { if let v = _storage._by {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      if !_storage._conversation.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._conversation, fieldNumber: 4)
-      }
-      if !_storage._title.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._title, fieldNumber: 5)
-      }
-      try { if let v = _storage._uses {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
-      } }()
-      try { if let v = _storage._used {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 7)
-      } }()
-      try { if let v = _storage._expiresMs {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 8)
-      } }()
-      try { if let v = _storage._guestUntilMs {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 9)
-      } }()
-      if _storage._memberCount != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._memberCount, fieldNumber: 10)
-      }
-      if !_storage._members.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 11)
-      }
-      if !_storage._avatarURL.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._avatarURL, fieldNumber: 12)
-      }
-      if !_storage._description_p.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 13)
-      }
-      try { if let v = _storage._account {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-      } }()
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.code.isEmpty {
+      try visitor.visitSingularStringField(value: self.code, fieldNumber: 1)
     }
+    if !self.url.isEmpty {
+      try visitor.visitSingularStringField(value: self.url, fieldNumber: 2)
+    }
+    try { if let v = self._by {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 4)
+    }
+    if !self.title.isEmpty {
+      try visitor.visitSingularStringField(value: self.title, fieldNumber: 5)
+    }
+    try { if let v = self._uses {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._used {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._expiresMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 8)
+    } }()
+    try { if let v = self._guestUntilMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 9)
+    } }()
+    if self.memberCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.memberCount, fieldNumber: 10)
+    }
+    if !self.members.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 11)
+    }
+    if !self.avatarURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.avatarURL, fieldNumber: 12)
+    }
+    if !self.description_p.isEmpty {
+      try visitor.visitSingularStringField(value: self.description_p, fieldNumber: 13)
+    }
+    try { if let v = self._account {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireInvite, rhs: WireInvite) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._code != rhs_storage._code {return false}
-        if _storage._url != rhs_storage._url {return false}
-        if _storage._by != rhs_storage._by {return false}
-        if _storage._conversation != rhs_storage._conversation {return false}
-        if _storage._title != rhs_storage._title {return false}
-        if _storage._uses != rhs_storage._uses {return false}
-        if _storage._used != rhs_storage._used {return false}
-        if _storage._expiresMs != rhs_storage._expiresMs {return false}
-        if _storage._guestUntilMs != rhs_storage._guestUntilMs {return false}
-        if _storage._memberCount != rhs_storage._memberCount {return false}
-        if _storage._members != rhs_storage._members {return false}
-        if _storage._avatarURL != rhs_storage._avatarURL {return false}
-        if _storage._description_p != rhs_storage._description_p {return false}
-        if _storage._account != rhs_storage._account {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.code != rhs.code {return false}
+    if lhs.url != rhs.url {return false}
+    if lhs._by != rhs._by {return false}
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs.title != rhs.title {return false}
+    if lhs._uses != rhs._uses {return false}
+    if lhs._used != rhs._used {return false}
+    if lhs._expiresMs != rhs._expiresMs {return false}
+    if lhs._guestUntilMs != rhs._guestUntilMs {return false}
+    if lhs.memberCount != rhs.memberCount {return false}
+    if lhs.members != rhs.members {return false}
+    if lhs.avatarURL != rhs.avatarURL {return false}
+    if lhs.description_p != rhs.description_p {return false}
+    if lhs._account != rhs._account {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12210,130 +12334,76 @@ nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageI
   static let protoMessageName: String = _protobuf_package + ".Report"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}by\0\u{1}user\0\u{1}reason\0\u{3}at_ms\0\u{1}entry\0\u{1}text\0\u{1}quoted\0\u{1}group\0\u{3}thread_words\0")
 
-  fileprivate class _StorageClass {
-    var _id: String = String()
-    var _by: WireUser? = nil
-    var _user: WireUser? = nil
-    var _reason: String? = nil
-    var _atMs: UInt64 = 0
-    var _entry: WireEntry? = nil
-    var _text: String = String()
-    var _quoted: Bool = false
-    var _group: String = String()
-    var _threadWords: String = String()
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _id = source._id
-      _by = source._by
-      _user = source._user
-      _reason = source._reason
-      _atMs = source._atMs
-      _entry = source._entry
-      _text = source._text
-      _quoted = source._quoted
-      _group = source._group
-      _threadWords = source._threadWords
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._by) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._reason) }()
-        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._atMs) }()
-        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._entry) }()
-        case 7: try { try decoder.decodeSingularStringField(value: &_storage._text) }()
-        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._quoted) }()
-        case 9: try { try decoder.decodeSingularStringField(value: &_storage._group) }()
-        case 10: try { try decoder.decodeSingularStringField(value: &_storage._threadWords) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._by) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._user) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self._reason) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.atMs) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._entry) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.quoted) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.group) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.threadWords) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._id.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
-      }
-      try { if let v = _storage._by {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-      try { if let v = _storage._user {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      try { if let v = _storage._reason {
-        try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-      } }()
-      if _storage._atMs != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._atMs, fieldNumber: 5)
-      }
-      try { if let v = _storage._entry {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-      } }()
-      if !_storage._text.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._text, fieldNumber: 7)
-      }
-      if _storage._quoted != false {
-        try visitor.visitSingularBoolField(value: _storage._quoted, fieldNumber: 8)
-      }
-      if !_storage._group.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._group, fieldNumber: 9)
-      }
-      if !_storage._threadWords.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._threadWords, fieldNumber: 10)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try { if let v = self._by {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._user {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._reason {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    } }()
+    if self.atMs != 0 {
+      try visitor.visitSingularUInt64Field(value: self.atMs, fieldNumber: 5)
+    }
+    try { if let v = self._entry {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 7)
+    }
+    if self.quoted != false {
+      try visitor.visitSingularBoolField(value: self.quoted, fieldNumber: 8)
+    }
+    if !self.group.isEmpty {
+      try visitor.visitSingularStringField(value: self.group, fieldNumber: 9)
+    }
+    if !self.threadWords.isEmpty {
+      try visitor.visitSingularStringField(value: self.threadWords, fieldNumber: 10)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireReport, rhs: WireReport) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._id != rhs_storage._id {return false}
-        if _storage._by != rhs_storage._by {return false}
-        if _storage._user != rhs_storage._user {return false}
-        if _storage._reason != rhs_storage._reason {return false}
-        if _storage._atMs != rhs_storage._atMs {return false}
-        if _storage._entry != rhs_storage._entry {return false}
-        if _storage._text != rhs_storage._text {return false}
-        if _storage._quoted != rhs_storage._quoted {return false}
-        if _storage._group != rhs_storage._group {return false}
-        if _storage._threadWords != rhs_storage._threadWords {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.id != rhs.id {return false}
+    if lhs._by != rhs._by {return false}
+    if lhs._user != rhs._user {return false}
+    if lhs._reason != rhs._reason {return false}
+    if lhs.atMs != rhs.atMs {return false}
+    if lhs._entry != rhs._entry {return false}
+    if lhs.text != rhs.text {return false}
+    if lhs.quoted != rhs.quoted {return false}
+    if lhs.group != rhs.group {return false}
+    if lhs.threadWords != rhs.threadWords {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12731,109 +12801,61 @@ nonisolated extension WireWebhook: SwiftProtobuf.Message, SwiftProtobuf._Message
   static let protoMessageName: String = _protobuf_package + ".Webhook"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}conversation\0\u{1}by\0\u{3}created_at_ms\0\u{1}url\0\u{1}title\0")
 
-  fileprivate class _StorageClass {
-    var _id: String = String()
-    var _name: String = String()
-    var _conversation: String = String()
-    var _by: WireUser? = nil
-    var _createdAtMs: UInt64 = 0
-    var _url: String = String()
-    var _title: String = String()
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _id = source._id
-      _name = source._name
-      _conversation = source._conversation
-      _by = source._by
-      _createdAtMs = source._createdAtMs
-      _url = source._url
-      _title = source._title
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
-        case 3: try { try decoder.decodeSingularStringField(value: &_storage._conversation) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._by) }()
-        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdAtMs) }()
-        case 6: try { try decoder.decodeSingularStringField(value: &_storage._url) }()
-        case 7: try { try decoder.decodeSingularStringField(value: &_storage._title) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._by) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.createdAtMs) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.url) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.title) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._id.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
-      }
-      if !_storage._name.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
-      }
-      if !_storage._conversation.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._conversation, fieldNumber: 3)
-      }
-      try { if let v = _storage._by {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
-      if _storage._createdAtMs != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._createdAtMs, fieldNumber: 5)
-      }
-      if !_storage._url.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._url, fieldNumber: 6)
-      }
-      if !_storage._title.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._title, fieldNumber: 7)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 3)
+    }
+    try { if let v = self._by {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if self.createdAtMs != 0 {
+      try visitor.visitSingularUInt64Field(value: self.createdAtMs, fieldNumber: 5)
+    }
+    if !self.url.isEmpty {
+      try visitor.visitSingularStringField(value: self.url, fieldNumber: 6)
+    }
+    if !self.title.isEmpty {
+      try visitor.visitSingularStringField(value: self.title, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireWebhook, rhs: WireWebhook) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._id != rhs_storage._id {return false}
-        if _storage._name != rhs_storage._name {return false}
-        if _storage._conversation != rhs_storage._conversation {return false}
-        if _storage._by != rhs_storage._by {return false}
-        if _storage._createdAtMs != rhs_storage._createdAtMs {return false}
-        if _storage._url != rhs_storage._url {return false}
-        if _storage._title != rhs_storage._title {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.id != rhs.id {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs._by != rhs._by {return false}
+    if lhs.createdAtMs != rhs.createdAtMs {return false}
+    if lhs.url != rhs.url {return false}
+    if lhs.title != rhs.title {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -12922,109 +12944,61 @@ nonisolated extension WireBot: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
   static let protoMessageName: String = _protobuf_package + ".Bot"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{3}events_url\0\u{1}commands\0\u{1}token\0\u{3}app_token\0\u{3}signing_secret\0\u{3}signed_out\0")
 
-  fileprivate class _StorageClass {
-    var _user: WireUser? = nil
-    var _eventsURL: String = String()
-    var _commands: [String] = []
-    var _token: String = String()
-    var _appToken: String = String()
-    var _signingSecret: String = String()
-    var _signedOut: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _user = source._user
-      _eventsURL = source._eventsURL
-      _commands = source._commands
-      _token = source._token
-      _appToken = source._appToken
-      _signingSecret = source._signingSecret
-      _signedOut = source._signedOut
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._eventsURL) }()
-        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._commands) }()
-        case 4: try { try decoder.decodeSingularStringField(value: &_storage._token) }()
-        case 5: try { try decoder.decodeSingularStringField(value: &_storage._appToken) }()
-        case 6: try { try decoder.decodeSingularStringField(value: &_storage._signingSecret) }()
-        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._signedOut) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._user) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.eventsURL) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.commands) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.token) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.appToken) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.signingSecret) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.signedOut) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._user {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      if !_storage._eventsURL.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._eventsURL, fieldNumber: 2)
-      }
-      if !_storage._commands.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._commands, fieldNumber: 3)
-      }
-      if !_storage._token.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._token, fieldNumber: 4)
-      }
-      if !_storage._appToken.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._appToken, fieldNumber: 5)
-      }
-      if !_storage._signingSecret.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._signingSecret, fieldNumber: 6)
-      }
-      if _storage._signedOut != false {
-        try visitor.visitSingularBoolField(value: _storage._signedOut, fieldNumber: 7)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._user {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.eventsURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.eventsURL, fieldNumber: 2)
+    }
+    if !self.commands.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.commands, fieldNumber: 3)
+    }
+    if !self.token.isEmpty {
+      try visitor.visitSingularStringField(value: self.token, fieldNumber: 4)
+    }
+    if !self.appToken.isEmpty {
+      try visitor.visitSingularStringField(value: self.appToken, fieldNumber: 5)
+    }
+    if !self.signingSecret.isEmpty {
+      try visitor.visitSingularStringField(value: self.signingSecret, fieldNumber: 6)
+    }
+    if self.signedOut != false {
+      try visitor.visitSingularBoolField(value: self.signedOut, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBot, rhs: WireBot) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._user != rhs_storage._user {return false}
-        if _storage._eventsURL != rhs_storage._eventsURL {return false}
-        if _storage._commands != rhs_storage._commands {return false}
-        if _storage._token != rhs_storage._token {return false}
-        if _storage._appToken != rhs_storage._appToken {return false}
-        if _storage._signingSecret != rhs_storage._signingSecret {return false}
-        if _storage._signedOut != rhs_storage._signedOut {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._user != rhs._user {return false}
+    if lhs.eventsURL != rhs.eventsURL {return false}
+    if lhs.commands != rhs.commands {return false}
+    if lhs.token != rhs.token {return false}
+    if lhs.appToken != rhs.appToken {return false}
+    if lhs.signingSecret != rhs.signingSecret {return false}
+    if lhs.signedOut != rhs.signedOut {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

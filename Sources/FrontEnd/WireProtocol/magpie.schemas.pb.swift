@@ -26,6 +26,11 @@ package enum WireSchema: String, Sendable {
     case settingsEntry = "SettingsEntry"
     case media = "Media"
     case user = "User"
+    case availability = "Availability"
+    case userStatus = "UserStatus"
+    case quietPlan = "QuietPlan"
+    case quietPeriod = "QuietPeriod"
+    case quietExceptions = "QuietExceptions"
     case device = "Device"
     case member = "Member"
     case mark = "Mark"
@@ -317,7 +322,48 @@ package enum WireSchema: String, Sendable {
             "bot":{"type":"boolean","description":"The account of a program. Without a user name it is a webhook."},\#
             "commands":{"type":"array","items":{"type":"string"},"description":"A bot's slash commands."},\#
             "unclaimed":{"type":"boolean","description":"An imported account that nobody has taken over."},\#
-            "restricted":{"type":"boolean","description":"Takes part only in the conversations that others put it in."}\#
+            "restricted":{"type":"boolean","description":"Takes part only in the conversations that others put it in."},\#
+            "availability":{"$ref":"#/components/schemas/Availability","description":"Only for those who may see the user's presence, in the frame `user` and under /v1/users and /v1/me."}\#
+            }}
+            """#
+        case .availability:
+            #"""
+            {"type":"object","description":"A user's status and quiet hours. Others see only `status` and `quiet_until_ms`.","properties":{\#
+            "status":{"$ref":"#/components/schemas/UserStatus"},\#
+            "pausedUntilMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"The end of a pause; 0 ends it now."},\#
+            "plan":{"$ref":"#/components/schemas/QuietPlan"},\#
+            "exceptions":{"$ref":"#/components/schemas/QuietExceptions"},\#
+            "quietUntilMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Only about others: they are quiet now, so the asker's direct messages do not notify them until then."}\#
+            }}
+            """#
+        case .userStatus:
+            #"""
+            {"type":"object","properties":{\#
+            "emoji":{"type":"string","description":"One emoji, or empty."},\#
+            "text":{"type":"string","description":"Plain text of up to 100 characters, on one line."},\#
+            "untilMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Readers hide the status from then on."}\#
+            }}
+            """#
+        case .quietPlan:
+            #"""
+            {"type":"object","description":"The hours of each week in which nothing notifies the user.","properties":{\#
+            "zone":{"type":"string","description":"The name of a time zone, such as Europe/Berlin."},\#
+            "periods":{"type":"array","items":{"$ref":"#/components/schemas/QuietPeriod"}}\#
+            }}
+            """#
+        case .quietPeriod:
+            #"""
+            {"type":"object","properties":{\#
+            "days":{"type":"array","items":{"type":"integer","minimum":0,"maximum":4294967295},"description":"The days on which it begins, from 1 (Monday) to 7 (Sunday)."},\#
+            "startMinute":{"type":"integer","minimum":0,"maximum":4294967295,"description":"Minutes since midnight."},\#
+            "endMinute":{"type":"integer","minimum":0,"maximum":4294967295,"description":"Minutes since midnight, on the next day unless it is after the start."}\#
+            }}
+            """#
+        case .quietExceptions:
+            #"""
+            {"type":"object","description":"The people and conversations that notify the user during a pause or quiet hours.","properties":{\#
+            "people":{"type":"array","items":{"type":"string"}},\#
+            "conversations":{"type":"array","items":{"type":"string"}}\#
             }}
             """#
         case .device:

@@ -24,6 +24,12 @@ import Testing
     private let ms: Milliseconds = 1_760_000_000_000
     private let number: [UInt8] = UInt64(9).encoded()
 
+    private var availability: AvailabilityRow {
+        var row = AvailabilityRow(changedMs: ms, availability: Availability())
+        row.availability.status = UserStatus(emoji: "", text: text, untilMs: nil)
+        return row
+    }
+
     private var all: [(definition: RowDefinition, row: Row)] {
         ChatRowKind.allCases.map { ($0.definition, sample($0)) }
             + ShardTable.allCases.map {
@@ -196,6 +202,7 @@ import Testing
         case .identities: (KeySchema.identities(user), identities.encoded())
         case .botSettings: (KeySchema.botSettings(user), bot.encoded())
         case .secondFactor: (SecondFactorRow.key(user), secondFactor.encoded())
+        case .availability: (AvailabilityRow.key(user), availability.encoded())
         case .feedHead: (KeySchema.feedHead(user), number)
         case .feed: (KeySchema.feed(user, group), FeedRow(head: 7, m: 5, change: 9).encoded())
         case .feedIndex: (KeySchema.feedIndex(user, 9, group), [])
@@ -220,7 +227,8 @@ import Testing
             withUnsafeBytes(of: ms.bigEndian) { [UInt8]($0) }, Array(text.utf8) + [0]
         )
         return switch table {
-        case .changedProfiles, .chores, .grants, .guests, .reportCopies: (time + user.bytes, [])
+        case .changedProfiles, .changedAvailabilities, .chores, .grants, .guests, .reportCopies:
+            (time + user.bytes, [])
         case .usernames, .userTerms, .bots: (term + user.bytes, [])
         case .groupTitles, .groupTerms: (term + group.bytes, [])
         case .friends, .blocks, .unanswered: (user.bytes + other.bytes, group.encoded())

@@ -26,6 +26,16 @@ package enum Samples {
             + encryptionCommands + [.user(.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)]))]
             + programCommands + catchingUpCommands.map(Command.people) + splitCommands
             + secondFactorCommands.map(Command.people) + threadCommands + secretCommands
+            + [.people(.setAvailability(id(1), availability))]
+    }
+
+    private static var availability: Availability {
+        var change = Availability()
+        change.status = UserStatus(emoji: "", text: "hi", untilMs: 300)
+        let night = QuietPlan.Period(days: [1, 7], startMinute: 1_320, endMinute: 420)
+        change.plan = QuietPlan(zone: "UTC", periods: [night])
+        change.exceptions = QuietExceptions(people: [id(3)], conversations: [])
+        return change
     }
 
     private static var secretCommands: [Command] {

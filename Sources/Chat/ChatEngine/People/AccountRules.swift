@@ -146,6 +146,7 @@ struct AccountRules: Rules {
         rows.delete(.accounts, KeySchema.credential(user))
         if !old.lacksIdentities { rows.delete(.accounts, KeySchema.identities(user)) }
         if !old.lacksSecondFactors { rows.delete(.accounts, SecondFactorRow.key(user)) }
+        try AvailabilityRules(applier).forget(user)
         rows.delete(.presence, KeySchema.lastSeen(user))
         move(user, in: .guests, from: account.guestUntilMs, to: nil)
         account.status = .deleted

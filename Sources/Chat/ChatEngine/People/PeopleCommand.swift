@@ -29,6 +29,8 @@ package enum PeopleCommand: Equatable, Sendable {
     /// Does the next step of that, which blanks entries up to a seq, or with 0 dismisses members.
     case purge(ConversationID, upTo: EntrySequence)
     case secondFactor(UserID, SecondFactorChange)
+    /// Changes the parts of a user's status and quiet hours that are set.
+    case setAvailability(UserID, Availability)
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
@@ -47,6 +49,7 @@ package enum PeopleCommand: Equatable, Sendable {
         case 13: self = try reader.read(Self.delete)
         case 14: self = try reader.read(Self.purge)
         case 15: self = .secondFactor(try reader.read(), try SecondFactorChange(from: &reader))
+        case 16: self = try reader.read(Self.setAvailability)
         default: throw reader.unknown("people command")
         }
     }
@@ -117,6 +120,8 @@ package enum PeopleCommand: Equatable, Sendable {
         case .secondFactor(let user, let change):
             visitor.fields(kind: 15, user)
             try change.define(&visitor, for: user)
+        case .setAvailability(let user, let change):
+            try change.define(&visitor, kind: 16, for: user)
         }
     }
 }

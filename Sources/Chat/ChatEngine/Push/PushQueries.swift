@@ -82,7 +82,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
     /// What a device is to show of some entries now: the newest message with the highest ``Claim``.
     /// Chatter is left out if the conversation is muted, or if it is a group and the device wants
     /// only mentions. The user must have neither written nor read the message, and must not block
-    /// its sender.
+    /// its sender. They must not be quiet, nor have been when it came, so none is pushed later.
     package func push(
         of conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>, to user: UserID,
         _ device: DeviceID, _ names: Names, nowMs: Milliseconds
@@ -98,6 +98,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
         let sinceMs = nowMs - min(nowMs, Push.lifeMs)
         let unread = Unread(of: user, in: conversation, head, marks, view)
         var found: (entry: Entry, claim: Claim)?
+        let availability = try chat.relations.availability(of: user)
         var isHeard: [UserID: Bool] = [user: false]
         try visitNews(of: conversation, head, first...seqs.upperBound, sinceMs: sinceMs) { news in
             guard let (entry, claim) = try message(in: news, for: user, head, unread),
@@ -109,7 +110,10 @@ package struct PushQueries<View: RowView>: FeatureQueries {
             isHeard[sender] =
                 try isHeard[sender] ?? !chat.relations.standing(of: sender, with: user, names)
                 .isBlocked
-            guard isHeard[sender] == true else { return true }
+            guard isHeard[sender] == true,
+                availability.quietUntil(for: sender, in: conversation, atMs: nowMs) == nil,
+                availability.quietUntil(for: sender, in: conversation, atMs: news.atMs) == nil
+            else { return true }
             found = (entry, claim)
             return claim < .mention
         }

@@ -200,6 +200,7 @@ package struct ExportQueries<View: RowView>: FeatureQueries {
             "type": "account", "user": try person(reader),
             "picture": try exportPicture(of: reader)?.path,
         ])
+        lines += try chat.relations.availability(of: reader).exported.map(line).joined()
         for device in try chat.devices(reader) {
             let since = UTCTime(ms: device.createdAtMs).iso
             lines += line(["type": "device", "name": device.name, "since": since])

@@ -7,6 +7,8 @@ import LSMTree
 enum ShardTable: UInt8, CaseIterable {
     /// Users whose name or picture has changed.
     case changedProfiles = 3
+    /// Users whose status or quiet hours have changed. Above, they would crowd out names.
+    case changedAvailabilities = 37
     case usernames = 4
     case userTerms = 5
     /// This table and the next list only open groups.
@@ -66,7 +68,8 @@ enum ShardTable: UInt8, CaseIterable {
 
     private var declaration: (Home, key: [KeyPart], ValueLayout, RestoreRule) {
         switch self {
-        case .changedProfiles: (.lastUser, [.time("atMs"), .id("user")], .empty, .older)
+        case .changedProfiles, .changedAvailabilities:
+            (.lastUser, [.time("atMs"), .id("user")], .empty, .older)
         case .usernames, .bots: (.lastUser, [.term("name"), .id("user")], .empty, .older)
         case .userTerms: (.lastUser, [.term("term"), .id("user")], .empty, .older)
         case .groupTitles, .groupTerms:

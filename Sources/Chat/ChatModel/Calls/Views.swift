@@ -20,6 +20,8 @@ package struct UserView: Equatable, Sendable {
     package var isBot = false
     /// A bot's slash commands.
     package var commands: [String] = []
+    /// What the asker may see of it. Only the calls about users and the `user` frame fill it in.
+    package var availability = Availability()
 
     package init(id: UserID, username: String, displayName: String, avatar: String) {
         self.id = id

@@ -98,6 +98,7 @@ enum WireViews {
         (view.isGuest, view.isDeleted) = (wire.guest, wire.deleted)
         (view.isRestricted, view.isUnclaimed) = (wire.restricted, wire.unclaimed)
         (view.isBot, view.commands) = (wire.bot, wire.commands)
+        view.availability = try Availability(wire.availability)
         return view
     }
 

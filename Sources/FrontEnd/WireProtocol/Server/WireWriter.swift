@@ -146,6 +146,7 @@ struct WireWriter {
         wire.deleted = view.isDeleted
         wire.bot = view.isBot
         wire.commands = view.commands
+        if !view.availability.isEmpty { wire.availability = WireAvailability(view.availability) }
         if let picture = BlobID(view.avatar) {
             wire.avatarURL = links.url(for: picture, in: .profile(view.id))
         }

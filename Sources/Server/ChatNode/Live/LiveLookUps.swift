@@ -4,6 +4,13 @@ import ChatSearch
 import NodeCore
 import Platform
 
+/// The other one of two users, of whom one is shown the other's profile.
+struct Acquaintance: Sendable {
+    let user: UserID
+    /// What the one who looks is to the one who is shown.
+    let role: Availability.Onlooker
+}
+
 /// Does for ``Switchboard`` the work that is too slow for the live lane.
 ///
 /// Each call leaves that lane, reads rows, and brings its result back to the
@@ -53,23 +60,31 @@ final class LiveLookUps: Sendable {
             .map { PresenceView(user: $0.user, state: .offline, lastSeenMs: nil) }
     }
 
-    /// Finds who is to hear that a user has a new name or picture: the user, and those of `online`
-    /// who share a conversation with them. Those whom a busy node misses hear of it when they
-    /// reconnect.
+    /// Finds who is to hear of a user's new profile: the user, and those of `online` who share a
+    /// conversation with them. Strangers do not even hear that an availability has changed. Those
+    /// whom a busy node misses hear of it when they reconnect.
     func audience(
         ofProfile user: UserID, among online: [UserID],
-        then next: @escaping @Sendable ([UserID]) -> Void
+        then next: @escaping @Sendable ([Acquaintance]) -> Void
     ) {
         let look = touches.unlisted.look()
-        shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { [shards] queries in
-            let unlisted = try look.all(queries, nowNs: shards.clock.monotonicNanoseconds())
-            return try queries.relations.acquaintances(
-                of: user, among: Set(online), besides: unlisted.conversations
-            ).union([user]).sorted()
+        shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { [self] queries in
+            let (relations, online) = (queries.relations, Set(online))
+            let roles = try relations.roles(of: online, towards: user, names)
+            var all = Set(roles.keys).union([user])
+            if try !relations.hasOnlyNewAvailability(user, slackMs: NodeLimits.profileSlackMs) {
+                let unlisted = try look.all(queries, nowNs: shards.clock.monotonicNanoseconds())
+                all.formUnion(
+                    try relations.acquaintances(
+                        of: user, among: online, besides: unlisted.conversations))
+            }
+            return all.sorted().map { Acquaintance(user: $0, role: roles[$0] ?? .stranger) }
         }
     }
 
-    private func bringBack(to next: @escaping @Sendable ([UserID]) -> Void) -> Answer<[UserID]> {
+    private func bringBack(
+        to next: @escaping @Sendable ([Acquaintance]) -> Void
+    ) -> Answer<[Acquaintance]> {
         { [shards] result in
             if case .success(let users) = result, !users.isEmpty {
                 shards.live.runCompletion { next(users) }
@@ -77,18 +92,38 @@ final class LiveLookUps: Sendable {
         }
     }
 
-    /// Finds the acquaintances of a user who changed their name or picture since a server time. A
-    /// busy node finds none.
+    /// Finds the acquaintances of a user who changed their profile since a server time. New names
+    /// and pictures come first, and availabilities get the room that is left. A busy node finds
+    /// none.
     func changedProfiles(
-        since ms: Milliseconds, for user: UserID, then next: @escaping @Sendable ([UserID]) -> Void
+        since ms: Milliseconds, for user: UserID,
+        then next: @escaping @Sendable ([Acquaintance]) -> Void
     ) {
-        shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { queries in
+        shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { [names] queries in
             // The client's last node may have had another clock, and newer rows.
-            let changed = try queries.relations.changedProfiles(
-                since: ms - min(ms, NodeLimits.profileSlackMs), limit: NodeLimits.profileScanMax)
-            let known = try queries.relations.acquaintances(of: user, among: Set(changed))
-            return Array(known.sorted().prefix(NodeLimits.profilesMax))
+            let sinceMs = ms - min(ms, NodeLimits.profileSlackMs)
+            let (relations, limit) = (queries.relations, NodeLimits.profileScanMax)
+            let changed = try relations.changedProfiles(since: sinceMs, limit: limit)
+            let renamed = try relations.acquaintances(of: user, among: Set(changed))
+            let others = try relations.changedAvailabilities(since: sinceMs, limit: limit)
+            let roles = try relations.roles(of: user, towards: Array(renamed) + others, names)
+            let rest = others.reversed().filter { roles[$0] != nil && !renamed.contains($0) }
+            return (renamed.sorted() + rest).prefix(NodeLimits.profilesMax).map {
+                Acquaintance(user: $0, role: roles[$0] ?? .stranger)
+            }
         }
+    }
+
+    /// A user as those in a role see them now. Unlike the others, this reads on the caller's lane.
+    func profile(
+        of user: UserID, for role: Availability.Onlooker, _ queries: ChatQueries<some RowView>
+    ) throws
+        -> UserView?
+    {
+        var view = try queries.user(user)
+        view?.availability = try queries.relations.availability(of: user)
+            .shown(to: role, atMs: shards.wallMs)
+        return view
     }
 
     /// Finds whether a user may be shown typing in a conversation, and passes on its members if it

@@ -146,12 +146,23 @@ extension Switchboard {
         }
     }
 
+    func tellProfiles(of users: [UserID], to audience: [Acquaintance]) {
+        let byRole = Dictionary(grouping: audience, by: \.role)
+        for role in Availability.Onlooker.allCases {
+            guard let alike = byRole[role] else { continue }
+            tellProfiles(
+                of: users.map { Acquaintance(user: $0, role: role) }, to: alike.map(\.user))
+        }
+    }
+
     /// The names are read here, where changes have one order: who was asked about first by a read
     /// lane may be told last.
-    func tellProfiles(of users: [UserID], to audience: [UserID]) {
+    func tellProfiles(of users: [Acquaintance], to audience: [UserID]) {
         let queries = ChatQueries(tree.snapshot())
-        for user in users {
-            guard let view = try? queries.user(user) else { continue }
+        for shown in users {
+            guard let view = try? lookUps.profile(of: shown.user, for: shown.role, queries) else {
+                continue
+            }
             hub.publish(SharedEvent(.frame(.user(view))), to: audience)
         }
     }

@@ -33,7 +33,7 @@ package final class Profiles: Feature {
         self.offersEncryption = offersEncryption
     }
 
-    /// Handles ``ProfileCalls``, but for presence.
+    /// Handles ``ProfileCalls``, but for presence, and ``AvailabilityCalls``.
     package func addRoutes(to routes: inout FeatureRoutes) {
         routes.table.on(ProfileCalls.getMe, me)
         routes.table.on(ProfileCalls.updateMe, update)
@@ -41,11 +41,33 @@ package final class Profiles: Feature {
             try $1.wholeAccount($0.user, quotas.media)
         }
         routes.table.on(ProfileCalls.deleteMe, reading: .all, deleteAccount)
-        routes.read(ProfileCalls.findUsers, scope: scope, find)
-        routes.read(ProfileCalls.getUser, scope: ReadScope.of) {
-            try $1.user($0.input, asker: $0.user).or(
+        routes.read(ProfileCalls.findUsers, scope: scope) { [self] call, queries in
+            var found = try find(call, queries)
+            found.items = try whole(found.items, for: call.user, queries)
+            return found
+        }
+        routes.read(ProfileCalls.getUser, scope: ReadScope.of) { [self] in
+            try view(of: $0.input, for: $0.user, $1).or(
                 ServiceError(.notFound, "there is no such user"))
         }
+        routes.plan(AvailabilityCalls.updateAvailability, limit: quotas.messageRefusal) {
+            [shards] call, _ in
+            let (user, change) = (call.user, try call.input.checked(nowMs: shards.wallMs))
+            return .change([.setAvailability(user, change)]) {
+                try $0.relations.availability(of: user).shown(to: .owner, atMs: shards.wallMs)
+            }
+        }
+    }
+
+    private func whole(_ users: [UserView], for asker: UserID, _ queries: Queries) throws
+        -> [UserView]
+    {
+        try queries.relations.addingAvailability(
+            to: users, asker: asker, names, nowMs: shards.wallMs)
+    }
+
+    private func view(of user: UserID, for asker: UserID, _ queries: Queries) throws -> UserView? {
+        try queries.user(user, asker: asker).flatMap { try whole([$0], for: asker, queries).first }
     }
 
     private func scope(of selector: ProfileCalls.UserSelector) -> ReadScope {
@@ -78,8 +100,8 @@ package final class Profiles: Feature {
     /// without a read barrier, and without the shards that are down.
     private func me(_ call: Call<Void>, answer: @escaping Answer<ProfileCalls.Me>) {
         let (user, device) = (call.user, call.identity.device)
-        shards.read(.of(user), by: call.identity, orRefuse: answer) {
-            try $0.user(user, asker: user).or(
+        shards.read(.of(user), by: call.identity, orRefuse: answer) { [self] in
+            try view(of: user, for: user, $0).or(
                 ServiceError(.unauthenticated, "this account is gone"))
         } then: { [self] view in
             shards.readAdmitted(.any, for: .user(user), answer) { [self] in
@@ -144,9 +166,8 @@ package final class Profiles: Feature {
         let own = changes.compactMap(\.self).map { Command.people(.account(user, $0)) }
         let commands = credential == nil ? own : shards.signingOut(user, by: own)
         let show: Answer<Void> = unlessRefused(afterChange(answer)) { [self] in
-            shards.read(.any, for: .device(identity.device), afterChange(answer)) { queries in
-                guard let view = try queries.user(user) else { throw ServiceError.noUser }
-                return view
+            shards.read(.any, for: .device(identity.device), afterChange(answer)) { [self] in
+                try view(of: user, for: user, $0).or(.noUser)
             }
         }
         let rest = commands.isEmpty ? answer : afterChange(answer)

@@ -57,6 +57,7 @@ enum ChatRowKind: UInt16, CaseIterable {
     case identities = 0x0306
     case botSettings = 0x0307
     case secondFactor = 0x0308
+    case availability = 0x0309
 
     case feedHead = 0x0400
     case feed = 0x0401
@@ -190,6 +191,7 @@ enum ChatRowKind: UInt16, CaseIterable {
             define("bot settings", .user, [], .row(BotSettings.self), .newer(.botSettings))
         case .secondFactor:
             define("second factor", .user, [], .row(SecondFactorRow.self), .newer(.secondFactor))
+        case .availability: define("availability", .user, [], .row(AvailabilityRow.self), .older)
         case .feedHead: define("feed head", .user, [], .number("position"), .older)
         case .feed: define("feed", .user, [.id("conversation")], .row(FeedRow.self), .older)
         case .feedIndex:
