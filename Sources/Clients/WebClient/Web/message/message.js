@@ -9,6 +9,7 @@ import { listed, t } from "../parts/words.js";
 import { Attachment, kindOf } from "./attachment.js";
 import { filesNodes } from "./files.js";
 import { erasedText, messageLine } from "./summary.js";
+import { placesLook } from "./places.js";
 import { isEmojiOnly, textLine, textNodes } from "./text.js";
 import { threadPart } from "./thread.js";
 
@@ -84,6 +85,7 @@ export function messagePart(store, entry, how = {}) {
     message.mentions?.map((id) => store.name(id)),
     quoteLook(store, original),
     store.roomPrefix,
+    placesLook(store, message.text),
   ];
   // The user's own message keeps its node when the server takes it.
   const key = entry.from === store.me.id && entry.cid ? entry.cid : entry.seq;
@@ -192,6 +194,7 @@ function fillBubble(bubble, store, entry, how) {
         placeholder,
         author.bot,
         store.roomPrefix,
+        placesLook(store, text),
         message.mentions?.map((id) => store.name(id)),
       ],
       make: () =>

@@ -3,6 +3,7 @@ import { el, icon } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 import { bulletOf, lineOf, parse } from "./markup.js";
 import { mentioned } from "./mentions.js";
+import { placeWords, withGroupLinks } from "./places.js";
 
 const TAGS = { bold: "b", italic: "em", struck: "s" };
 const LINE_START = /^.{200}(?=.)/su;
@@ -25,6 +26,8 @@ const linkOf = ({ href }) => ({ href, target: "_blank", rel: "noopener noreferre
 
 function linkNode(store, part) {
   const link = linkOf(part);
+  const place = placeWords(store, part.href);
+  if (place) return el("a", { ...link, dir: "auto" }, place);
   return isCall(store, part)
     ? el("a", { ...link, class: "btn" }, icon("call"), t("joinTheCall"))
     : el("a", { ...link, dir: "ltr" }, part.text ?? part.href);
@@ -33,19 +36,34 @@ function linkNode(store, part) {
 // A label that looks like another address is no part of the link.
 function labelledNodes(store, part, label, isAddressHidden) {
   if (part.isPosing) return [...label, " (", linkNode(store, part), ")"];
-  const address = isAddressHidden ? [] : [" (", el("bdi", { dir: "ltr" }, part.href), ")"];
+  const place = placeWords(store, part.href);
+  const shown = place ? el("bdi", {}, place) : el("bdi", { dir: "ltr" }, part.href);
+  const address = isAddressHidden ? [] : [" (", shown, ")"];
   return el("a", { ...linkOf(part), title: part.href }, ...label, ...address);
 }
 
+// The parser cuts a text at each sign, as in #dev_ops.
+function joined(parts) {
+  const all = [];
+  for (const part of parts)
+    all.push(!part.kind && typeof all.at(-1) === "string" ? all.pop() + part : part);
+  return all;
+}
+
 export function textNodes(store, message, author) {
-  const nodesOf = (parts) =>
-    parts.flatMap((part) => {
-      if (!part.kind) return part;
+  const nodesOf = (parts, isLabel) =>
+    joined(parts).flatMap((part) => {
+      if (!part.kind) return isLabel ? part : withGroupLinks(store, part);
       if (part.kind === "code") return el("code", { dir: "ltr" }, part.text);
       if (part.kind === "link") return linkNode(store, part);
       if (part.kind === "labelled")
-        return labelledNodes(store, part, nodesOf(part.parts), hidesAddress(part, message, author));
-      if (part.kind !== "name") return el(TAGS[part.kind], {}, ...nodesOf(part.parts));
+        return labelledNodes(
+          store,
+          part,
+          nodesOf(part.parts, true),
+          hidesAddress(part, message, author),
+        );
+      if (part.kind !== "name") return el(TAGS[part.kind], {}, ...nodesOf(part.parts, isLabel));
       const person = mentioned(store, message, part.text);
       return person
         ? [el("bdi", { class: "name-of", "data-user": person.user }, person.shown), person.rest]
@@ -88,6 +106,7 @@ export const wholeLine = (store, message, author) =>
   lineOf(message.text ?? "", (part, words) => {
     if (part.kind === "labelled") return hidesAddress(part, message, author) ? words : null;
     if (isCall(store, part)) return "";
+    if (part.kind === "link") return placeWords(store, part.href);
     const person = part.kind === "name" && mentioned(store, message, words);
     return person ? person.shown + person.rest : null;
   });
