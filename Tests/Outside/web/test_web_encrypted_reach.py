@@ -65,6 +65,7 @@ def test_in_searches_an_encrypted_conversation_on_the_device(pair: Pair, tabs: T
         "in:Secret zinnia": [SECRET],
         "zinnia in:Secret": [SECRET],
         "zinnia IN:séc": [SECRET],
+        "in:#sec zinnia from:bo": [SECRET],
         'in:"secret" zinnia': [SECRET],
         'zinnia in:"Sec': [SECRET],
         '"zinnia"in:\u201eSecret\u201c': [SECRET],

@@ -4,11 +4,13 @@ import base64
 import re
 
 import pytest
+from old_clients import await_stored
 from people import Site
 from playwright.sync_api import Locator, Page, expect
-from rooms import Member
+from rooms import Member, named
+from screens import Screens
 from servers import ROOT, wait_until
-from tabs import Tabs, press, row, scroll_until
+from tabs import Tabs, has_its_files, press, reload, row, scroll_until
 
 pytestmark = pytest.mark.slow
 
@@ -139,6 +141,53 @@ def test_people_and_groups_are_named_as_they_are_shown(site: Site, tabs: Tabs) -
         expect(page.locator("#hits .found")).to_have_text(texts)
 
 
+def test_the_box_says_whom_it_takes_a_name_for(site: Site, tabs: Tabs, screens: Screens) -> None:
+    """Nobody but the user is "me", a # means a group, and Mueller is Müller."""
+    ada = named(site, "Ada")
+    others = [named(site, name) for name in ("Raj Mehta", "Kim Young", "Eva Müller")]
+    room = ada.group(*others, title="Engineering")
+    for person, text in zip([*others, ada], ["Raj", "Kim", "Eva", "Ada"], strict=True):
+        person.say(room, f"queue {text}")
+    ada.say(ada.direct(named(site, "Engin")), "queue elsewhere")
+    wait_until(lambda: len(ada.hits("queue")) == 5, "all messages in the index")
+    page = tabs.sign_in(ada)
+    look_for(page, "")
+    own, me = ["queue elsewhere", "queue Ada"], f"Ada (@{ada.name})"
+    for operator, texts, meant in (
+        *((f"from:{word}", own, me) for word in ("me", "You", "ich", "moi", "tú")),
+        ("from:meh", ["queue Raj"], f"Raj Mehta (@{others[0].name})"),
+        ("in:#engineering", ["queue Ada", "queue Eva", "queue Kim", "queue Raj"], "Engineering"),
+        ("in:#eng", ["queue Ada", "queue Eva", "queue Kim", "queue Raj"], "Engineering"),
+        ("from:Mueller", ["queue Eva"], f"Eva Müller (@{others[2].name})"),
+    ):
+        page.fill("#query", f"{operator} queue")
+        expect(page.locator("#hits .found")).to_have_text(texts)
+        expect(page.locator("#search-notes")).to_have_text(f"“{operator}” stands for {meant}.")
+    screens.look(page, "names")
+    page.fill("#query", "#eng")
+    expect(page.locator("#hits .place b").first).to_have_text("Engineering")
+    expect(page.locator("#hits .place", has_text="@")).to_have_count(0)
+
+
+def test_the_server_helps_with_names_that_the_page_cannot_give(site: Site, tabs: Tabs) -> None:
+    """It finds a stranger by the other spelling, and the messages of a guest."""
+    ada = Member(site)
+    surname = f"Müller{ada.name}"
+    named(site, f"Eva {surname}")
+    room = ada.group(title="Visitors")
+    visitor = ada.guest(site, room)
+    visitor.say(room, "queue of a guest")
+    wait_until(lambda: bool(ada.hits("queue")), "the message in the index")
+    guest = ada.get(f"/v1/users/{visitor.id}")["displayName"]
+    page = tabs.sign_in(ada)
+    look_for(page, surname.replace("ü", "ue"))
+    expect(page.locator("#hits .place b")).to_have_text([f"Eva {surname}"])
+    page.fill("#query", f"from:{surname.replace('ü', 'ue')}")
+    expect(page.locator("#search-notes")).to_contain_text(f"stands for Eva {surname}")
+    page.fill("#query", f'from:"{guest}" queue')
+    expect(page.locator("#hits .found")).to_have_text(["queue of a guest"])
+
+
 def test_hits_are_ordered_by_time_or_by_fit(site: Site, tabs: Tabs) -> None:
     """The newest come first until the user asks for the best."""
     ada = Member(site)
@@ -220,17 +269,35 @@ def test_a_search_in_one_conversation_can_be_widened(walk: Walk, tabs: Tabs) -> 
     expect(message(page, "Look at this evening")).to_be_in_viewport()
 
 
-def test_a_search_without_a_connection_is_repeated(walk: Walk, tabs: Tabs) -> None:
-    """The box says why it has no answer, and asks again by itself."""
+def test_offline_the_messages_on_the_device_are_searched(
+    walk: Walk, tabs: Tabs, screens: Screens
+) -> None:
+    """The box says so, also after a reload, and asks the server once it can."""
     page = tabs.sign_in(walk.ada)
-    wait_until(lambda: page.evaluate("!!navigator.serviceWorker.controller"), "the worker's files")
+    for title, text in (("Sunday walk", STONES[-1]), (walk.ben.name, "A quiet morning")):
+        row(page, title).click()
+        await_stored(page, walk.ada, "histories", text)
+    has_its_files(page)
     page.context.set_offline(True)
-    expect(page.locator("#banner")).to_be_visible()
-    look_for(page, "evening")
-    expect(page.locator("#search-error")).to_contain_text("no connection")
+    reload(page)
+    expect(message(page, "A quiet morning")).to_be_visible()
+    look_for(page, "")
+    for query, texts in {
+        "evening": ["Look at this evening"],
+        "wrong window": [],
+        "in:#sunday from:me 218": ["stone 218"],
+        "-in:sunday 218": [],
+        "morning OR 217": ["stone 217", "A quiet morning"],
+    }.items():
+        page.fill("#query", query)
+        expect(finds(page, len(texts)).locator(".found")).to_have_text(texts)
+    expect(page.locator("#search-notes")).to_contain_text("only the messages on this device")
+    screens.look(page, "offline")
+    page.fill("#query", "map")
+    finds(page, 0)
     page.context.set_offline(False)
-    finds(page, 1)
-    expect(page.locator("#search-error")).to_be_hidden()
+    expect(page.locator("#hits .found")).to_have_text(["Who brings the map?"])
+    expect(page.locator("#search-notes")).to_be_hidden()
 
 
 def test_a_search_on_a_phone(walk: Walk, tabs: Tabs) -> None:

@@ -2,6 +2,7 @@
 import { EVERYBODY, mayCallEverybody, tagOf } from "../message/mentions.js";
 import { avatar, handleOf } from "../parts/controls.js";
 import { plain } from "../parts/dom.js";
+import { spelledOut } from "../parts/spelling.js";
 import { t } from "../parts/words.js";
 import { LIKE_EVERYBODY } from "./shown.js";
 
@@ -29,7 +30,9 @@ export function peopleFor(store, c, typed, beyond) {
       title: user.displayName,
       note: handleOf(user),
       text: `@${tagOf(user)} `,
-      fit: fitOf(wanted, tagOf(user), user.displayName),
+      fit:
+        fitOf(wanted, tagOf(user), user.displayName) ||
+        fitOf(spelledOut(typed), tagOf(user), spelledOut(user.displayName)),
     }));
   if (mayCallEverybody(c))
     offers.push({

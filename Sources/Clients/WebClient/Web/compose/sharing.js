@@ -3,9 +3,10 @@
 import { go } from "../parts/address.js";
 import { avatar, head, row } from "../parts/controls.js";
 import { ask, closeDialogs } from "../parts/dialog.js";
-import { $, el, plain } from "../parts/dom.js";
+import { $, el } from "../parts/dom.js";
 import { fetchBoxFor } from "../parts/front.js";
 import { Listing } from "../parts/listing.js";
+import { nameHas } from "../parts/spelling.js";
 import { listed, t } from "../parts/words.js";
 
 const OFFERED = 30;
@@ -42,7 +43,7 @@ export async function offerShared(store, tray, cacheName) {
     read: ({ query }) => ({
       items: store
         .sorted()
-        .filter((c) => !store.whyReadOnly(c) && plain(store.titleOf(c)).includes(plain(query)))
+        .filter((c) => !store.whyReadOnly(c) && nameHas(store.titleOf(c), query))
         .slice(0, OFFERED),
     }),
     row: (c) => row(head(avatar(store.faceOf(c)), store.titleOf(c), "", () => put(c))),

@@ -3,7 +3,8 @@
 import { ignoreExpected } from "../data/failure.js";
 import { textButton } from "../parts/controls.js";
 import { attempt } from "../parts/dialog.js";
-import { $, arrange, classes, el, plain, refill, say } from "../parts/dom.js";
+import { $, arrange, classes, el, refill, say } from "../parts/dom.js";
+import { nameHas } from "../parts/spelling.js";
 import { t } from "../parts/words.js";
 import {
   askingHit,
@@ -55,6 +56,7 @@ export class Box {
       isFinding: false, // The server has yet to answer with people and groups.
       isPrivate: false, // The text is or was meant for an encrypted conversation.
       isHeld: false, // The text may yet get an in: that names one, so it waits for the user's word.
+      isOffline: false, // There was no connection when the text last changed.
       released: "", // The user has let the server have this text.
       query: new Query(store),
     });
@@ -118,9 +120,9 @@ export class Box {
   get wantsPeople() {
     return !this.where && (this.kind === "all" || this.kind === "people");
   }
-  // The device searches encrypted conversations at once.
+  // The device searches at once.
   get waitsForUser() {
-    return this.isHeld && !this.isPrivate && !this.where?.isEncrypted;
+    return this.isHeld && !this.isOffline && !this.isPrivate && !this.where?.isEncrypted;
   }
 
   changed(afterMs = 0) {
@@ -133,14 +135,15 @@ export class Box {
     if (scope.isGiven || !text) this.isPrivate = !scope.isPlain;
     if (text !== this.released) this.released = "";
     this.isHeld = text !== this.released && mayHaveEncrypted(this.store);
+    this.isOffline = !this.store.link.isReady;
     const { isPrivate, isHeld, sort, where } = this;
     const fields = { q: text, has, sort, conversation: where?.id, isPrivate, isHeld };
     const isAsked = kind !== "people" && !this.waitsForUser && (text || has.length > 0);
     this.query.ask(isAsked && fields, afterMs);
     clearTimeout(this.timer);
-    const fits = (name) => text && plain(name).includes(plain(text));
-    this.people = this.people.filter((user) => fits(`${user.displayName} ${user.username}`));
-    this.groups = this.groups.filter((group) => fits(group.title));
+    const fits = (name, typed) => typed && nameHas(name, typed);
+    this.people = this.people.filter((user) => fits(`${user.displayName} ${user.username}`, text));
+    this.groups = this.groups.filter((group) => fits(group.title, text.replace(/^#/, "")));
     this.isFinding =
       Boolean(text) && !isPrivate && !isHeld && this.wantsPeople && !this.store.isConfined;
     if (this.isFinding) this.timer = setTimeout(() => this.findPlaces(text), afterMs);
@@ -151,10 +154,10 @@ export class Box {
 
   async findPlaces(text) {
     const { api, link } = this.store;
-    const query = text.replace(/^@/, "").slice(0, 100);
+    const query = text.replace(/^[@#]/, "").slice(0, 100);
     const [people = [], open] = link.isReady
       ? await Promise.all([
-          api.usersLike(query).catch(ignoreExpected),
+          text[0] === "#" ? [] : api.usersLike(query).catch(ignoreExpected),
           query && api.part("v1/groups", "groups", { query, limit: 30 }).catch(ignoreExpected),
         ])
       : [];

@@ -3,12 +3,14 @@ import { ownActions } from "../chat/mine.js";
 import { prefer } from "../data/preferences.js";
 import { taggedName } from "../data/users.js";
 import { kindOf } from "../message/attachment.js";
+import { groupTagOf } from "../message/places.js";
 import { messageLine } from "../message/summary.js";
 import { wholeLine } from "../message/text.js";
 import { threadLabel } from "../message/thread.js";
 import { go } from "../parts/address.js";
 import { avatar, handleOf } from "../parts/controls.js";
 import { el, icon, marked, plain } from "../parts/dom.js";
+import { nameHas } from "../parts/spelling.js";
 import { whenOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { placesOf, signOutAction } from "../people/own.js";
@@ -26,12 +28,15 @@ function titled(title, note, text = "") {
   ];
 }
 
-// Those whose name begins so come first.
-export function conversationHits(store, text, most) {
-  const wanted = plain(text);
-  const nameOf = (c) => plain(`${store.titleOf(c)} ${c.peer ? handleOf(store.user(c.peer)) : ""}`);
-  const found = store.sorted().filter((c) => !text || nameOf(c).includes(wanted));
-  const begins = (c) => !text || nameOf(c).startsWith(wanted);
+// Those whose name begins so come first. Only groups follow a #.
+export function conversationHits(store, typed, most) {
+  const text = typed.replace(/^#/, "");
+  const otherName = (c) => (c.peer ? handleOf(store.user(c.peer)) : groupTagOf(store.titleOf(c)));
+  const nameOf = (c) => `${store.titleOf(c)} ${otherName(c)}`;
+  const found = store
+    .sorted()
+    .filter((c) => (c.isGroup || text === typed) && (!text || nameHas(nameOf(c), text)));
+  const begins = (c) => !text || plain(nameOf(c)).startsWith(plain(text));
   return [...found.filter(begins), ...found.filter((c) => !begins(c))].slice(0, most).map((c) => {
     const face = store.faceOf(c);
     const note = c.left

@@ -2,7 +2,7 @@
 // waits.
 import { messageOf } from "../data/failure.js";
 import { language, t } from "../parts/words.js";
-import { withKnownNames } from "./names.js";
+import { Names } from "./names.js";
 import { searchMessages } from "./search.js";
 
 const PART = 20;
@@ -34,12 +34,16 @@ export class Query {
     store.addEventListener("erased", ({ detail }) => {
       this.hits = this.hits.filter(({ entry }) => !detail(entry));
     });
-    store.link.addEventListener("ready", () => this.error && this.again());
+    store.link.addEventListener("ready", () => {
+      if (this.isOffline) this.run();
+      else if (this.error) this.again();
+    });
   }
 
   forget() {
     Object.assign(this, { hits: [], cursor: null, atLeast: 0, notes: [], error: "" });
     Object.assign(this, { isOnDevice: false, progress: "", suggestion: "", isHeld: false });
+    Object.assign(this, { isOffline: false, names: [] });
   }
 
   // What is shown answers an older question.
@@ -114,11 +118,12 @@ export class Query {
     if (!cursor) this.forget();
     this.error = results.error || "";
     if (!this.error) this.take(results);
-    if (this.isReading) this.run(this.cursor);
+    if (this.isOffline && this.store.link.isReady) this.run();
+    else if (this.isReading) this.run(this.cursor);
     this.store.changed();
   }
 
-  // `fields` keeps the query that was answered, which its cursor needs. If the server finds nothing
+  // `asked` keeps the query that was answered, which its cursor needs. If the server finds nothing
   // and suggests another query, that is the one.
   async search(fields, cursor) {
     const ask = (q) =>
@@ -130,17 +135,20 @@ export class Query {
         languages: LANGUAGES,
         utcOffsetMinutes: -new Date().getTimezoneOffset(),
       });
-    if (cursor) return ask(fields.q);
-    let results = await ask(fields.q);
-    const q = withKnownNames(this.store, fields.q, results.notUnderstood || []);
-    if (q !== fields.q) results = await ask(q);
-    fields.q = q;
+    if (cursor) return ask(this.asked);
+    const names = new Names(this.store, fields.q);
+    const first = names.query;
+    let results = await ask(first);
+    if (!results.isOnDevice) await names.complete(results.notUnderstood || []);
+    this.asked = names.query;
+    if (this.asked !== first) results = await ask(this.asked);
+    results.names = names.notes(results.isOnDevice);
     const { suggestion } = results;
     if (!suggestion || fields !== this.fields) return results;
     const instead = await ask(suggestion);
     if (!instead.hits.length) return results;
-    fields.q = suggestion;
-    return { ...instead, suggestion };
+    this.asked = suggestion;
+    return { ...instead, suggestion, names: results.names };
   }
 
   take(results) {
@@ -152,7 +160,10 @@ export class Query {
     this.progress = results.progress;
     this.atLeast = Math.max(results.atLeast, this.hits.length);
     this.suggestion ||= results.suggestion;
+    this.isOffline = Boolean(results.isOffline);
+    this.names = results.names ?? this.names;
     this.notes = [
+      ...this.names,
       this.suggestion && t("searchSuggested", { query: this.suggestion }),
       ...misunderstood(results.notUnderstood || []),
       results.indexing && t("searchIndexing"),

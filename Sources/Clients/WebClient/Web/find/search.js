@@ -1,5 +1,6 @@
-// Chooses who searches: the server, or for encrypted conversations the device.
+// Chooses who searches: the server, or offline and for encrypted conversations the device.
 import { t, withWords } from "../parts/words.js";
+import { searchOffline } from "./offline.js";
 import { Scope } from "./scope.js";
 
 let sent = ""; // The server got this query last.
@@ -20,6 +21,9 @@ async function scopeOf(store, query) {
 // Takes the fields of `store.search`. With `isPrivate`, a query without in: goes nowhere. With
 // `isHeld`, none goes to the server, and the answer has `isHeld` if it would have.
 export async function searchMessages(store, { isPrivate, isHeld, ...fields }) {
+  // A search goes on as it has begun.
+  if (fields.cursor ? fields.cursor.entries : !store.link.isReady)
+    return searchOffline(store, fields);
   const here = fields.conversation && store.at(fields.conversation);
   if (here?.isEncrypted) return (await onDevice()).searchEach(store, [here], fields, "");
   const scope = await scopeOf(store, fields.q ?? "");

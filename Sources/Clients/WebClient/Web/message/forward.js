@@ -5,8 +5,9 @@ import { Failure, ignoreExpected } from "../data/failure.js";
 import { taggedName } from "../data/users.js";
 import { handleOf } from "../parts/controls.js";
 import { ask, toast } from "../parts/dialog.js";
-import { $, plain } from "../parts/dom.js";
+import { $ } from "../parts/dom.js";
 import { Ticks } from "../parts/ticks.js";
+import { nameHas } from "../parts/spelling.js";
 import { listed, t, withWords } from "../parts/words.js";
 import { acquaintances } from "../people/picker.js";
 import { stretchesOf } from "./markup.js";
@@ -75,7 +76,7 @@ async function send(store, entries, chosen, done) {
 // Conversations, then people with whom there is none yet. The user stands for their own notes.
 async function targets(store, query) {
   const all = store.sorted();
-  const fits = (name) => plain(name).includes(plain(query));
+  const fits = (name) => nameHas(name, query);
   const known = all
     .filter((c) => !store.whyReadOnly(c) && fits(store.titleOf(c)))
     .slice(0, OFFERED)

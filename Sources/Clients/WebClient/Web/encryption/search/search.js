@@ -1,8 +1,8 @@
 // The search in one encrypted conversation. The device reads the pages, the newest first, so the
 // server learns nothing of the query but how far back it had to go.
+import { Matcher } from "../../find/matcher.js";
 import { t } from "../../parts/words.js";
 import { isUnreadable, openedPage, originOf } from "../pages.js";
-import { Matcher } from "./matcher.js";
 
 const PAGES_A_PART = 3;
 const KEPT_PAGES = 50;

@@ -1,6 +1,6 @@
 // The values of on:, during:, before: and after: in a search on the device.
-import { plain } from "../../parts/dom.js";
-import { LANGUAGES } from "../../parts/words.js";
+import { plain } from "../parts/dom.js";
+import { LANGUAGES } from "../parts/words.js";
 
 const YEAR_FIRST = /^(\d{4})(?:-(\d\d?)(?:-(\d\d?))?)?$/;
 const DAY_FIRST = /^(\d\d?)\.(\d\d?)\.(\d{4})?$/;

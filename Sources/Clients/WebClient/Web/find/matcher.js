@@ -1,8 +1,9 @@
 // Decides which messages a search on the device finds. It reads the operators of the server's
 // search, but has no index of words: it finds a text anywhere, also inside a word.
-import { kindOf } from "../../message/attachment.js";
-import { plain } from "../../parts/dom.js";
+import { kindOf } from "../message/attachment.js";
+import { plain } from "../parts/dom.js";
 import { timesOf } from "./days.js";
+import { senderTest } from "./names.js";
 
 const PART = /(-?)(?:(\w+):)?(?:"([^"]*)"?|(\S+))/g;
 const BEFORE_CHARACTERS = 40;
@@ -30,11 +31,8 @@ function hasTest(value) {
 }
 
 function fromTest(store, value) {
-  const typed = plain(value.replace(/^@/, ""));
-  return (entry) => {
-    const { username = "", displayName = "" } = store.user(entry.from);
-    return plain(username) === typed || ` ${plain(displayName)}`.includes(` ${typed}`);
-  };
+  const test = senderTest(store, value);
+  return (entry) => test(store.user(entry.from));
 }
 
 function timeTest(value, test) {
