@@ -21,6 +21,7 @@ from media_files import has_location, holds_coordinates, make, make_large, pictu
 from pairs import Pair, has_loaded, saved
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect, sync_playwright
+from screens import Screens
 from servers import wait_until
 from tabs import NO_NODE, Tabs, confirm, press, reload, sees, write
 
@@ -140,6 +141,48 @@ def test_a_photo_goes_encrypted_and_without_its_location(
     shown.click()
     expect(page.locator("#viewer figure img")).to_have_js_property("naturalWidth", 640)
     assert saved(page, page.locator("#viewer").get_by_label("Download")) == (photo.name, plain)
+
+
+@slow
+def test_a_large_photo_can_be_sent_smaller(
+    pair: Pair, tabs: Tabs, own_folder: Path, screens: Screens
+) -> None:
+    """It arrives upright and without its location, plain or encrypted. The choice lasts."""
+    photo, arrived = picture(own_folder / "lake.jpg", "4000x3000"), own_folder / "arrived.jpg"
+    run("exiftool", "-overwrite_original", "-Orientation#=6", "-GPSLatitude=47.37", photo)
+    assert has_location(photo)
+    page = pair.open(tabs)
+    smaller = page.get_by_label("Send photos smaller")
+
+    def is_small(item: Any, content: bytes) -> None:
+        arrived.write_bytes(content)
+        assert (item["width"], item["height"]) == (1500, 2000)
+        assert run("exiftool", "-s3", "-ImageSize", "-Orientation", arrived) == "1500x2000\n"
+        assert len(content) < photo.stat().st_size / 4 and not has_location(arrived)
+
+    page.set_input_files("#file", photo)
+    smaller.check()
+    page.keyboard.press("Enter")
+    is_small(*pair.files(pair.await_message(pair.secret))[0])
+    expect(smaller).to_be_hidden()
+
+    open_conversation(page, "Open")
+    page.set_input_files("#file", photo)
+    expect(smaller).to_be_checked()
+    is_uploaded(page)
+    screens.look(page, "smaller")
+    write(page, "Small")
+    [item] = pair.await_message(pair.plain)["message"]["media"]
+    is_small(item, download(pair.bob, item))
+
+    page.set_input_files("#file", photo)
+    smaller.uncheck()
+    write(page, "Whole")
+    sees(page, "Whole")
+    whole = message(page, "Whole").get_by_alt_text("lake.jpg")
+    has_loaded(whole)
+    whole.click()
+    expect(page.locator("#viewer figure img")).to_have_js_property("naturalHeight", 4000)
 
 
 @slow

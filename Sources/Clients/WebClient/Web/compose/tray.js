@@ -3,13 +3,14 @@
 import { isPassing } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 import { isHeic } from "../data/heic.js";
+import { preferences } from "../data/preferences.js";
 import { soundOf } from "../message/sound.js";
 import { button, tile } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
 import { $, arrange, classes, el, hasKeyboard, icon, refill, say, svg } from "../parts/dom.js";
 import { fetchBoxFor, sideFor } from "../parts/front.js";
 import { lengthOf } from "../parts/times.js";
-import { listed, sizeOf, t } from "../parts/words.js";
+import { listed, sizeOf, t, withWords } from "../parts/words.js";
 
 // A file with a ring while it uploads. A tap on the ring, or on the cross after it, cancels.
 export function thingPart(upload, cancel) {
@@ -125,7 +126,7 @@ export class Tray {
       else if (desk.tray.length >= mediaPerMessage)
         refusals.add(t("tooManyFiles", { count: Number(mediaPerMessage) }));
       else {
-        desk.tray.push(new Upload(store, { file, preview }));
+        desk.tray.push(new Upload(store, { file, preview, isToShrink: preferences.shrinksPhotos }));
         this.start(c, desk.tray.at(-1));
         store.changed();
       }
@@ -160,11 +161,22 @@ export class Tray {
     $("tray-note").classList.toggle("bad", warnings.length > 0);
   }
 
+  paintSmaller(uploads) {
+    const photos = uploads.filter((upload) => upload.largePhoto);
+    if (this.smaller) this.smaller.paintChoice(this, photos);
+    else if (photos.length)
+      withWords(() => import("./smaller.js")).then((smaller) => {
+        this.smaller = smaller;
+        this.store.changed();
+      }, ignoreExpected);
+  }
+
   paint(isHidden) {
     const { c } = this;
     const { tray } = this.desk;
     $("tray").hidden = isHidden || !tray.length;
     this.paintNote(isHidden ? [] : tray);
+    this.paintSmaller(isHidden ? [] : tray);
     for (const upload of tray) if (upload.mustBeginAgain) this.start(c, upload);
     arrange($("tray"), [
       ...tray.map((upload) => thingPart(upload, () => this.remove(c, upload))),

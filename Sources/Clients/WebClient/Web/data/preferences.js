@@ -11,6 +11,7 @@ export const preferences = {
   sounds: true,
   onlyMentions: false,
   noReactions: false,
+  shrinksPhotos: false,
   folded: [], // The sections with these hashes are folded.
   wasAsked: false,
   offeredEncryption: [], // The list has offered the setup to the users with these ids.

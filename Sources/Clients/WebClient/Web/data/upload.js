@@ -5,12 +5,14 @@
 import { t, withWords } from "../parts/words.js";
 import { here, Problem, unreachable, uuid } from "./api.js";
 import { Failure, ignoreExpected } from "./failure.js";
-import { isHeic } from "./heic.js";
+import { isHeic, isReadableHeic } from "./heic.js";
 import { lookOf } from "./look.js";
 import { nodes } from "./nodes.js";
+import { inTurn, shrunk } from "./redraw.js";
 
 const LARGE_BYTES = 8 << 20; // also the size of a piece
 const SHELVED_BYTES = 200 << 20; // a copy of more would take too long
+const LARGE_PHOTO_BYTES = 1_000_000;
 const SILENCE_MS = 60_000;
 const OPAQUE = "application/octet-stream";
 
@@ -28,6 +30,10 @@ export class Upload {
   size;
   preview;
   isForwarded; // It has been sent before, so no location is taken out of it.
+  largePhoto; // This file was chosen, and can be sent smaller.
+  isWantedSmaller;
+  isToShrink; // That has yet to be tried.
+  isShrunk; // `file` was drawn anew, and so has no metadata.
   encrypted; // It is {file, small?, item}, made once, so that an upload can continue.
   wasEncrypted = false; // Its conversation was encrypted at some try.
   locationWarning; // These words say that the encrypted file may have a location.
@@ -57,6 +63,8 @@ export class Upload {
       size = file?.size,
       preview,
       isForwarded,
+      isToShrink,
+      isShrunk,
       encrypted,
       path,
       pathDigest,
@@ -69,10 +77,14 @@ export class Upload {
     this.name = name || t("file");
     this.size = size;
     this.preview = preview;
-    Object.assign(this, { isForwarded, encrypted, path, pathDigest, media });
+    Object.assign(this, { isForwarded, isShrunk, encrypted, path, pathDigest, media });
     this.type = type?.split(";")[0] || OPAQUE;
     if (this.type === OPAQUE && isHeic(this)) this.type = "image/heic";
-    if (file && this.type.startsWith("image/")) this.look();
+    // Other formats may be transparent or move.
+    const isPhoto = this.type === "image/jpeg" || isReadableHeic(this);
+    if (isPhoto && size > LARGE_PHOTO_BYTES) this.largePhoto = file;
+    this.isWantedSmaller = this.isToShrink = Boolean(isToShrink && this.largePhoto);
+    if (file && this.type.startsWith("image/") && !this.isToShrink) this.look();
   }
 
   get isLarge() {
@@ -123,13 +135,24 @@ export class Upload {
     return this.looked;
   }
 
+  async shrink() {
+    const { signal } = this.cancelled;
+    const file = await inTurn(() => (signal.aborted ? this.file : shrunk(this.file)));
+    signal.throwIfAborted();
+    const { name, type, size } = file;
+    const change = file === this.file ? {} : { file, name, type, size, isShrunk: true };
+    await this.note({ ...change, isToShrink: false });
+    this.look();
+  }
+
   async shelve() {
     const { id, file, name, type, size, preview, isForwarded, encrypted } = this;
-    const { path, pathDigest, media } = this;
+    const { isToShrink, isShrunk, path, pathDigest, media } = this;
     const { shelf } = this.store;
     const record = { id, name, type, size, preview, isForwarded, path, pathDigest, media };
     this.isShelved =
-      size <= SHELVED_BYTES && (await shelf.put("files", { ...record, file, encrypted }));
+      size <= SHELVED_BYTES &&
+      (await shelf.put("files", { ...record, file, isToShrink, isShrunk, encrypted }));
     if (!this.isShelved) {
       navigator.locks?.request(
         `magpie-file-${id}`,
@@ -211,6 +234,7 @@ export class Upload {
       .arrayBuffer()
       .catch((error) => ignoreExpected(error, "NotFoundError"));
     if (!firstByte) throw new Failure(t("fileIsGone", { name: this.name }));
+    if (this.isToShrink) await this.shrink();
     await this.confirmPlain();
     this.isSendingPlain = !this.isToBeEncrypted;
     this.wasEncrypted ||= !this.isSendingPlain;

@@ -1,6 +1,7 @@
 // Makes of a file what is uploaded for an encrypted conversation.
 import { Failure } from "../../data/failure.js";
 import { lookOf } from "../../data/look.js";
+import { inTurn } from "../../data/redraw.js";
 import { sizeOf, t } from "../../parts/words.js";
 import { toBase64 } from "../primitives.js";
 import { encryptedSizeOf, encryptFile, newFileKey } from "./format.js";
@@ -9,19 +10,10 @@ import { withoutLocation } from "./location.js";
 // The browser keeps the encrypted copy until the message is sent.
 const BYTES_MAX = 200 << 20;
 
-// A redrawn photo takes four bytes for each pixel, so photos take turns.
-let redrawing = Promise.resolve();
-
 function refuseIfTooLarge({ file, name }, serverBytesMax) {
   const overhead = encryptedSizeOf(file.size) - file.size;
   const most = Math.min(BYTES_MAX, serverBytesMax - overhead);
   if (file.size > most) throw new Failure(t("encryptedFileTooLarge", { name, most: sizeOf(most) }));
-}
-
-function cleaned(original) {
-  const result = redrawing.then(() => withoutLocation(original));
-  redrawing = Promise.allSettled([result]); // The caller handles a failure.
-  return result;
 }
 
 // Answers {file, small?, item}: the encrypted file, its encrypted thumbnail, and the item of the
@@ -32,7 +24,10 @@ export async function encryptUpload(upload) {
   const original = { file: upload.file, name, type };
   const serverBytesMax = Number(upload.store.link.limits.mediaBytes);
   refuseIfTooLarge(original, serverBytesMax);
-  const plain = upload.isForwarded ? original : await cleaned(original);
+  const plain =
+    upload.isForwarded || upload.isShrunk
+      ? original
+      : await inTurn(() => withoutLocation(original));
   refuseIfTooLarge(plain, serverBytesMax);
   if (plain.mayHaveLocation) upload.warn(t("locationMayStay", { name }));
   const { small, isSmallEnough, ...look } = await (plain.file === upload.file
