@@ -9,8 +9,7 @@ import { listed, t } from "../parts/words.js";
 import { Attachment, kindOf } from "./attachment.js";
 import { filesNodes } from "./files.js";
 import { erasedText, messageLine } from "./summary.js";
-import { placesLook } from "./places.js";
-import { isEmojiOnly, textLine, textNodes } from "./text.js";
+import { isEmojiOnly, placesLook, textLine, textNodes } from "./text.js";
 import { threadPart } from "./thread.js";
 
 const RUN_MS = 5 * MINUTE_MS; // messages of one person within this stand together

@@ -13,7 +13,7 @@ let isFresh = false;
 export const groupTagOf = (title) => (plain(title).match(/[\p{L}\p{N}]+/gu) ?? []).join("-");
 
 // The table is checked once in a task that paints. A tag that two groups have names neither.
-function tableOf(store) {
+export function tableOf(store) {
   if (isFresh) return table;
   isFresh = true;
   queueMicrotask(() => {
@@ -30,14 +30,24 @@ function tableOf(store) {
   return table;
 }
 
-// It changes when the places in a text may look different.
-export const placesLook = (store, text) => text?.includes("#") && tableOf(store).version;
+// The parser cuts a text at each sign, as in #dev_ops.
+function joined(parts) {
+  const all = [];
+  for (const part of parts)
+    all.push(!part.kind && typeof all.at(-1) === "string" ? all.pop() + part : part);
+  return all;
+}
 
-export const withGroupLinks = (store, text) =>
-  text.split(TAG).map((part, index) => {
-    const id = index % 2 && tableOf(store).groups.get(groupTagOf(part));
-    return id ? el("a", { href: addressOf(id), dir: "auto" }, part) : part;
-  });
+// The parts of a line, with a link in place of each #group.
+export const withGroupLinks = (store, parts) =>
+  joined(parts).flatMap((text) =>
+    text.kind
+      ? text
+      : text.split(TAG).map((part, index) => {
+          const id = index % 2 && tableOf(store).groups.get(groupTagOf(part));
+          return id ? el("a", { href: addressOf(id), dir: "auto" }, part) : part;
+        }),
+  );
 
 // The words for a link to a place of this page, or nothing for another link.
 export function placeWords(store, href) {

@@ -1,12 +1,27 @@
 // The text of a message: as nodes, and in one line.
+import { ignoreExpected } from "../data/failure.js";
 import { el, icon } from "../parts/dom.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 import { bulletOf, lineOf, parse } from "./markup.js";
 import { mentioned } from "./mentions.js";
-import { placeWords, withGroupLinks } from "./places.js";
 
 const TAGS = { bold: "b", italic: "em", struck: "s" };
 const LINE_START = /^.{200}(?=.)/su;
+let places; // This module is loaded for the first text with a #.
+
+// It changes when the places in a text may look different.
+export function placesLook(store, text) {
+  if (!text?.includes("#")) return 0;
+  if (places) return places.tableOf(store).version;
+  withWords(() => import("./places.js")).then((loaded) => {
+    places = loaded;
+    store.changed();
+  }, ignoreExpected);
+  return 0;
+}
+
+const placeWords = (store, href) =>
+  placesLook(store, href) ? places.placeWords(store, href) : null;
 
 // A message of up to three emoji and nothing else is shown large.
 export const isEmojiOnly = (text) =>
@@ -42,18 +57,11 @@ function labelledNodes(store, part, label, isAddressHidden) {
   return el("a", { ...linkOf(part), title: part.href }, ...label, ...address);
 }
 
-// The parser cuts a text at each sign, as in #dev_ops.
-function joined(parts) {
-  const all = [];
-  for (const part of parts)
-    all.push(!part.kind && typeof all.at(-1) === "string" ? all.pop() + part : part);
-  return all;
-}
-
 export function textNodes(store, message, author) {
+  const hasPlaces = placesLook(store, message.text);
   const nodesOf = (parts, isLabel) =>
-    joined(parts).flatMap((part) => {
-      if (!part.kind) return isLabel ? part : withGroupLinks(store, part);
+    (hasPlaces && !isLabel ? places.withGroupLinks(store, parts) : parts).flatMap((part) => {
+      if (!part.kind) return part;
       if (part.kind === "code") return el("code", { dir: "ltr" }, part.text);
       if (part.kind === "link") return linkNode(store, part);
       if (part.kind === "labelled")
