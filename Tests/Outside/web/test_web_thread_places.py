@@ -31,7 +31,7 @@ def test_hits_pins_and_the_heading_name_the_thread(
     page.fill("#query", "staging")
     expect(page.locator("#hits .hit", has_text=NAME)).to_have_count(2)
     screens.look(page, "hits")
-    page.locator("#hits .hit", has_text=NAME).first.click()
+    page.locator("#hits .hit", has_text=NAME, has_not_text="it is").click()
     expect(page.locator("#details-title")).to_contain_text(NAME)
     screens.look(page, "heading")
     page.click("#people")
