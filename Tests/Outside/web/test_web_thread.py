@@ -168,7 +168,6 @@ def test_the_messages_of_the_panel_have_their_menu(lunch: Lunch, tabs: Tabs) -> 
     say(page, ", please")
     in_panel(page, "Yes, please").locator(".text").click(button="right")
     expect(page.get_by_role("menuitem", name="Copy text")).to_be_visible()
-    expect(page.get_by_role("menuitem", name="Unread from here")).to_have_count(0)
     press(page, "Erase for everyone")
     sees(page, "the thread no longer shows that it was there")
     confirm(page)

@@ -54,10 +54,10 @@ function paintIcon() {
   pen.fill();
   Object.assign(pen, {
     fillStyle: "white",
-    font: `bold ${shown > 9 ? 30 : 38}px sans-serif`,
+    font: `bold ${shown >= COUNTED ? 22 : shown > 9 ? 30 : 38}px sans-serif`,
     textAlign: "center",
     textBaseline: "middle",
   });
-  if (shown > 0) pen.fillText(String(Math.min(shown, 99)), 41, 43);
+  if (shown > 0) pen.fillText(bounded(shown), 41, 43);
   $("favicon").href = canvas.toDataURL();
 }

@@ -10,6 +10,7 @@ import { whenOf } from "../parts/times.js";
 import { bounded, t, withWords } from "../parts/words.js";
 import { lastLine } from "./last.js";
 import { typingText } from "./presence.js";
+import { inRowOrder } from "./order.js";
 import { Stillness } from "./stillness.js";
 
 const WINDOW = 40; // So many rows are painted at least; space stands for the others.
@@ -111,7 +112,7 @@ export class List {
   // while it is open.
   paint(selected = this.selected) {
     const { store } = this;
-    const all = store.sorted();
+    const all = inRowOrder(store.sorted(), selected);
     const archived = all.filter((c) => c.isArchived);
     if (!archived.length) this.showsArchive = false;
     if (!this.sections && all.some((c) => c.mine.section))
@@ -188,7 +189,7 @@ export class List {
     $("list").ariaBusy = String(!store.isListed);
   }
 
-  // [class, label, text]: typing, or what was not sent, or the draft, or the last message.
+  // [class, label, text]: typing, or what was not sent, or a draft, or the last message.
   preview(c) {
     const { store } = this;
     const waiting = store.outbox.of(c);
@@ -202,8 +203,9 @@ export class List {
     if (c.typists().length && store.link.isReady) return ["typing", "", typingText(store, c)];
     if (item?.error) return ["bad", t("notSent"), itemLine];
     if (item && store.screens?.whyWaiting(c)) return ["draft", t("notSent"), itemLine];
-    if (c.id !== this.selected && !c.left && c.draft.text.trim())
-      return ["draft", t("draft"), c.draft.text.trim().slice(0, 200)];
+    const draft = c.desks.map((desk) => desk.draft.text.trim()).find(Boolean);
+    if (c.id !== this.selected && !c.left && draft)
+      return ["draft", t("draft"), draft.slice(0, 200)];
     const { from, text } = item ? { from: store.me.id, text: itemLine } : lastLine(store, c);
     return [
       "",
@@ -218,9 +220,9 @@ export class List {
     const { store } = this;
     const face = store.faceOf(c);
     const state = store.stateOf(face.id);
-    // A reply in a thread lifts the row, but the time is that of the preview.
+    // A reply that counts lifts the row, but the time is that of the preview.
     const hasThreads = c.threads.exist || c.last?.isHidden;
-    const when = whenOf((hasThreads && c.newest.entry?.atMs) || c.lastAtMs);
+    const when = whenOf((hasThreads && c.newest.entry?.atMs) || c.rowAtMs);
     const [kind, label, text] = this.preview(c);
     const isEncrypted = Boolean(c.encryption);
     const isSelected = c.id === this.selected;

@@ -1,9 +1,10 @@
-// The pages of the panel: details, a thread, the messages that quote one, pinned messages, pictures
-// and files.
+// The pages of the panel: details, a thread, the list of threads, the messages that quote one,
+// pinned messages, pictures and files.
 import { messagePart } from "../message/message.js";
 import { threadLookOf } from "../message/thread.js";
 import { arrange, el } from "../parts/dom.js";
 import { t } from "../parts/words.js";
+import { threads } from "../threads/list.js";
 import { ThreadPage } from "../threads/page.js";
 import { details } from "./details.js";
 import { Found, momentPart, notePart, Shared } from "./shared.js";
@@ -77,4 +78,4 @@ function files({ store, c }) {
   };
 }
 
-export const PAGES = { details, thread, quotes, pinned, files };
+export const PAGES = { details, thread, threads, quotes, pinned, files };

@@ -38,6 +38,7 @@ export class Pane {
     $("back").onclick = goToList;
     $("call").onclick = () =>
       attempt(async () => (await withWords(() => import("./call.js"))).call(store, this.current));
+    $("threads").onclick = () => this.panel.show("threads");
     $("next-thread").onclick = () =>
       attempt(async () =>
         (await withWords(() => import("./round.js"))).openUnreadThread(store, this.current),
@@ -78,7 +79,7 @@ export class Pane {
       this.composer.open(c);
       // A link to another message leaves the place that the user has marked.
       const change = { markedUnread: false, ...(unreadFrom && { unreadFrom: 0 }) };
-      if (unreadFrom ? !seq : c.mine.markedUnread)
+      if (unreadFrom ? !seq || seq === unreadFrom : c.mine.markedUnread)
         this.store.setMine(c, change).catch(ignoreExpected);
     }
     this.showParts();
@@ -227,6 +228,7 @@ export class Pane {
     say($("open-title"), store.titleOf(c));
     say($("open-state"), isTyping ? typingText(store, c) : about.filter(Boolean).join(", "));
     $("open-state").classList.toggle("typing", isTyping);
+    $("threads").hidden = c.left;
     $("call").hidden = !store.roomPrefix || c.isNotes || Boolean(face.bot || store.whyReadOnly(c));
     $("pane").classList.toggle("two", !c.isGroup);
   }

@@ -32,6 +32,7 @@ export class Conversation {
   left = false;
   isDeleted = false; // It is gone for everybody, and has no `kind` any more.
   activeAtMs = 0;
+  shownAtMs = 0; // It is the same without hidden replies.
   retention = {};
   retentionMax = {};
   encryption; // It is {keyEpoch}, the newest number, if the server calls it encrypted.
@@ -103,6 +104,10 @@ export class Conversation {
   // import of older messages does not move it down.
   get lastAtMs() {
     return Math.max(this.last?.message ? this.last.atMs : 0, this.activeAtMs);
+  }
+  // The same without hidden replies, of which the row in the list shows nothing.
+  get rowAtMs() {
+    return Math.min(this.lastAtMs, Math.max(this.shownAtMs, this.newest.held?.atMs ?? 0));
   }
   get isGroup() {
     return this.kind === "GROUP";
@@ -252,6 +257,10 @@ export class Conversation {
       this.encryption = view.encryption;
     }
     if (view.encryption) this.store.wantEncryption();
+    this.shownAtMs = Math.max(
+      number(view.shownAtMs ?? view.activeAtMs ?? view.lastAtMs),
+      number(view.head) < this.head ? this.shownAtMs : 0,
+    );
     this.apply(view);
     this.activeAtMs = Math.max(
       number(view.activeAtMs ?? view.lastAtMs),
@@ -266,7 +275,7 @@ export class Conversation {
   get view() {
     const fields = [
       ...Object.keys(SETTINGS),
-      ..."id kind role members memberCount left head m floor unread delivered read last lastAtMs pins retention retentionMax expiredSeq encryption".split(
+      ..."id kind role members memberCount left head m floor unread delivered read last lastAtMs shownAtMs pins retention retentionMax expiredSeq encryption".split(
         " ",
       ),
     ];
@@ -394,6 +403,7 @@ export class Conversation {
       for (const e of this.history.entries) e.atMs = Math.min(e.atMs, entry.atMs);
       this.activeAtMs = entry.atMs;
     }
+    if (entry.message && !entry.isHidden) this.shownAtMs = Math.max(this.shownAtMs, entry.atMs);
     this.last = entry;
   }
 

@@ -36,6 +36,7 @@ export class Threads {
   unread = 0; // So many replies are unread in the threads that the user follows.
   calls = 0; // So many unread hidden replies name or answer the user, in any thread.
   read = 0; // All threads are read up to this seq.
+  newestSeq = 0; // The newest reply that has arrived beyond the head has this seq.
   version = 0; // It changes with any summary.
   #store;
   #c;
@@ -155,6 +156,7 @@ export class Threads {
     const c = this.#c;
     this.exist ||= Boolean(entry.thread);
     if (!this.exist) return;
+    if (entry.thread) this.newestSeq = entry.seq;
     if (entry.seq > c.head + 1) this.outdate();
     if (entry.erase || entry.edit || entry.expiry) this.#revise(entry);
     else if (this.isUnread(entry) || (entry.thread && c.isUnread(entry))) this.#count(entry);

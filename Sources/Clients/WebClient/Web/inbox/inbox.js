@@ -1,4 +1,4 @@
-// The inbox: mentions, answers and threads, or saved messages, across all conversations.
+// The inbox: what is new for the user, saved messages, or their threads, across all conversations.
 //
 // A jump closes it. It keeps what it has listed, and opens again at the next message, so that its
 // key and Enter walk through all of them.
@@ -9,9 +9,10 @@ import { MINUTE_MS } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { Mentioned } from "./mentioned.js";
 import { Reacted } from "./reacted.js";
-import { groupPart, morePart } from "./rows.js";
+import { groupPart, morePart, threadGroupPart } from "./rows.js";
 import { Saved } from "./saved.js";
 import { styled } from "./style.js";
+import { ThreadLists } from "./threads.js";
 
 const WALK_MS = 15 * MINUTE_MS; // After so long without the inbox, it begins anew.
 
@@ -20,7 +21,8 @@ export class Inbox {
   mentioned;
   reacted;
   saved;
-  shown; // It is `mentioned` or `saved`.
+  threads;
+  shown; // It is `mentioned`, `saved` or `threads`.
   list = el("div", { class: "gathered" });
   note = el("p", { class: "note", role: "status" });
   foot = el("div", { class: "gathered" });
@@ -35,6 +37,7 @@ export class Inbox {
     this.reacted = new Reacted(store);
     this.mentioned.onFirstPart = (asked) => this.reacted.load(asked);
     this.saved = new Saved(store);
+    this.threads = new ThreadLists(store);
     this.list.onclick = ({ target }) => {
       const hash = target.closest("a")?.hash;
       if (hash) this.jump = { shown: this.shown, hash };
@@ -51,16 +54,18 @@ export class Inbox {
 
   async open() {
     await styled;
-    const { mentioned, saved } = this;
+    const { mentioned, saved, threads } = this;
     if (Math.abs(Date.now() - this.paintedMs) > WALK_MS) {
       mentioned.clear();
       saved.clear();
+      threads.clear();
       this.jump = null;
     }
     const { shown = mentioned, hash = "" } = this.jump || {};
     const kinds = [
       [mentioned, t("forYou")],
       [saved, t("savedMessages")],
+      [threads, t("threads")],
     ];
     this.kinds = pick(t("inbox"), kinds, shown, (kind) => this.turnTo(kind));
     Object.assign(this, { jump: null, startsAfter: hash });
@@ -83,6 +88,7 @@ export class Inbox {
     if (!this.isOpen) return;
     const { store, shown, list } = this;
     const isSaved = shown === this.saved;
+    const isForMe = shown === this.mentioned;
     const focused = document.activeElement;
     // The focus may also be on a button beside or above a stop.
     const at = this.stops.findIndex(
@@ -97,23 +103,28 @@ export class Inbox {
     };
     this.paintedMs = Date.now();
     shown.update();
-    if (!isSaved) this.reacted.update();
-    arrange(list, [
-      ...[...shown.groups.values()].map((group) => groupPart(store, group, isSaved, extend(group))),
-      !isSaved && this.reacted.part,
-    ]);
+    if (isForMe) this.reacted.update();
+    const partOf = (group) =>
+      shown === this.threads
+        ? threadGroupPart(store, group, extend(group))
+        : groupPart(store, group, isSaved, extend(group));
+    arrange(list, [...[...shown.groups.values()].map(partOf), isForMe && this.reacted.part]);
     list.ariaBusy = String(shown.isLoading);
     this.paintFoot(isSaved);
     if (!focused.isConnected) this.focusAt(at);
-    else if (this.startsAfter !== null && shown.isWhole) this.focusFirst();
+    else if (this.startsAfter !== null && !shown.isLoading) this.focusFirst();
   }
 
   paintFoot(isSaved) {
     const { store, shown } = this;
     const { hasMore, isWhole, steps } = shown;
-    const problem = shown.problem || (!isSaved && this.reacted.problem);
+    const problem = shown.problem || (shown === this.mentioned && this.reacted.problem);
     const isOnline = store.link.isReady;
-    const empty = isSaved ? t("nothingSaved") : t("nothingForYou");
+    const empty = isSaved
+      ? t("nothingSaved")
+      : shown === this.threads
+        ? t("noFollowedThreads")
+        : t("nothingForYou");
     const act = (run) => () => {
       run();
       store.changed();
@@ -139,16 +150,19 @@ export class Inbox {
     (stops[index] ?? stops.at(-1) ?? this.kinds.querySelector("[aria-pressed=true]")).focus();
   }
 
-  // The stop after the last jump, or the first unread message. The user may have been faster.
+  // The next unread message after the last jump, or else the next stop. The user may have been
+  // faster.
   focusFirst() {
     const { stops, startsAfter } = this;
     const at = stops.findIndex(({ hash }) => hash === startsAfter);
-    const isOnward = (stop) => stop.hash || stop.key === "later";
+    const later = stops.slice(at + 1);
+    const isPending = this.shown === this.mentioned && this.reacted.isPending;
+    const isUnread = (stop) => stop.matches(".unread");
     const first =
-      at < 0
-        ? (stops.find((stop) => stop.matches(".unread")) ?? stops.find(isOnward))
-        : (stops.slice(at + 1).find(isOnward) ?? stops[at]);
-    if (first || (this.store.isListed && !this.reacted.isPending)) this.startsAfter = null;
+      later.find((stop) => isUnread(stop) || (at >= 0 && stop.key === "later")) ??
+      stops.find(isUnread) ??
+      (isPending ? null : (later.find((stop) => stop.hash || stop.key === "later") ?? stops[at]));
+    if (first || (this.store.isListed && !isPending)) this.startsAfter = null;
     if (document.activeElement.matches("h2")) first?.focus();
   }
 
@@ -157,18 +171,20 @@ export class Inbox {
     if (altKey || ctrlKey || metaKey) return;
     const { stops } = this;
     const beyond = (side) => (stop) => target.compareDocumentPosition(stop) & side;
-    const otherKind = this.kinds.querySelector("[aria-pressed=false]");
+    const kinds = [...this.kinds.children];
+    const chosen = kinds.findIndex(({ ariaPressed }) => ariaPressed === "true");
+    const forward = document.dir === "rtl" ? -1 : 1;
     const next = {
       ArrowDown: stops.find(beyond(Node.DOCUMENT_POSITION_FOLLOWING)),
       ArrowUp: stops.findLast(beyond(Node.DOCUMENT_POSITION_PRECEDING)),
       Home: stops[0],
       End: stops.at(-1),
-      ArrowLeft: otherKind,
-      ArrowRight: otherKind,
+      ArrowLeft: kinds.at((chosen - forward) % kinds.length),
+      ArrowRight: kinds.at((chosen + forward) % kinds.length),
     }[key];
     if (!next) return;
     event.preventDefault();
     next.focus();
-    if (next === otherKind) next.click();
+    if (kinds.includes(next)) next.click();
   }
 }

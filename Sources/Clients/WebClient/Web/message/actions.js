@@ -169,7 +169,8 @@ export class Actions {
     );
   }
 
-  // The server's marks never move back, so the conversation is marked unread and opens there.
+  // The server's marks never move back, so the conversation is marked unread and opens there,
+  // or in the thread of a reply.
   async markUnreadFrom(c, seq) {
     await this.store.setMine(c, { markedUnread: true, unreadFrom: seq });
     if (c === this.pane.current) goToList();
@@ -238,12 +239,11 @@ export class Actions {
           if (!isSaved) toast(t("savedToInbox"));
         },
       },
-      !c.left &&
-        !(pane.isThread && entry.thread) && {
-          icon: "unread",
-          label: t("unreadFromHere"),
-          run: () => this.markUnreadFrom(c, seq),
-        },
+      !c.left && {
+        icon: "unread",
+        label: t("unreadFromHere"),
+        run: () => this.markUnreadFrom(c, seq),
+      },
       !pane.isThread && {
         icon: "check",
         label: t("select"),
