@@ -97,7 +97,10 @@ def main() -> None:
         place = conversation(server, token, "bea")
         body = {"text": TEXT, "cid": str(uuid.uuid4())}
         server.expect("POST", f"/v1/conversations/{place}/entries", body, token)
-        print("ann has written to bea")
+        # The package depends on no tzdata, because the program contains the time zones.
+        plan = {"zone": "America/St_Johns", "periods": [{"days": [1], "endMinute": 420}]}
+        server.expect("PATCH", "/v1/me/availability", {"plan": plan}, token)
+        print("ann has written to bea, and has set quiet hours")
     else:
         token = server.sign_in("bea", first_password())
         place = conversation(server, token, "ann")

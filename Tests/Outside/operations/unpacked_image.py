@@ -151,7 +151,7 @@ def try_tls(engine: Engine, _: Path) -> None:
 
 
 def try_time_zone(engine: Engine, _: Path) -> None:
-    """TZ works without files of time zones: noon in Tokyo is three o'clock UTC."""
+    """TZ and quiet hours work without files of time zones: noon in Tokyo is three o'clock UTC."""
     export = engine.folder / "WhatsApp Chat with Bea.txt"
     export.write_text("24/01/2020, 12:00 - Ann: noon\n24/01/2020, 12:01 - Bea: so it is\n")
     service = {
@@ -168,6 +168,10 @@ def try_time_zone(engine: Engine, _: Path) -> None:
     listed = server.expect("GET", "/v1/conversations", token=token)
     second = int(datetime.fromisoformat("2020-01-24T03:01:00Z").timestamp())
     assert f"{second}000" in json.dumps(listed), listed
+    plan = {"zone": "America/St_Johns", "periods": [{"days": [1], "endMinute": 420}]}
+    assert (
+        server.expect("PATCH", "/v1/me/availability", {"plan": plan}, token=token)["plan"] == plan
+    )
     stop_cleanly(node)
 
 

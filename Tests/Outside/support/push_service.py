@@ -80,6 +80,8 @@ class Inbox:
         self.replies: list[Reply] = []
         # Larger bodies are answered with 413.
         self.body_bytes_max = 4096
+        # The server's clock is ahead of this machine's by so much.
+        self.seconds_ahead = 0
         self._seen = 0
 
     @property
@@ -125,7 +127,8 @@ class Inbox:
         )
         claims: dict[str, Any] = json.loads(decode(payload))
         assert claims["aud"] == self.origin, claims
-        assert time.time() < claims["exp"] <= time.time() + 24 * 3600, claims
+        now = time.time() + self.seconds_ahead
+        assert now < claims["exp"] <= now + 24 * 3600, claims
         assert re.match("mailto:|https?://", claims["sub"]), claims
         return claims
 
