@@ -87,6 +87,7 @@ export class Server {
     const [, , topic, id, part] = pathname.split("/");
     const query = Object.fromEntries(searchParams);
     if (method !== "GET") this.calls.push([method, pathname, body]);
+    if (topic === "me" && !id) return [200, { user: ADA }];
     if (topic !== "conversations") return [200, {}];
     if (!id) return [200, { conversations: Object.keys(this.logs).map((one) => this.view(one)) }];
     if (method === "GET") return [200, part ? this.#page(id, query) : this.view(id)];

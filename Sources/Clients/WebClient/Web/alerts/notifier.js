@@ -48,6 +48,8 @@ export class Notifier {
       await c.threads.learn(entry.thread).catch(ignoreExpected);
     if (!entry.reaction) this.announce(entry).catch(ignoreExpected);
     if (!store.link.isHolder || !mayNotify() || !this.isWanted(entry)) return;
+    if (store.user(store.me.id).availability && (await import("./quiet.js")).silences(store, entry))
+      return;
     if (!this.due.size) setTimeout(() => this.notify().catch(ignoreExpected), GATHER_MS);
     const key = `${c.id} ${entry.reaction ? "reaction" : entry.isHidden ? entry.thread : 0}`;
     const earlier = this.due.get(key);

@@ -23,7 +23,7 @@ import { endingActions } from "./ending.js";
 import { editGroup, groupSections } from "./group.js";
 import { addPeople } from "./members.js";
 import { ownActions } from "./mine.js";
-import { presenceText } from "./presence.js";
+import { presenceText, statusText } from "./presence.js";
 import { mayChangeRetention, retentionSection } from "./retention.js";
 import { Shared, tilesPart } from "./shared.js";
 
@@ -45,6 +45,7 @@ function face(store, c) {
   const { guestUntilMs } = store.account;
   const notes = [
     peer && [handleOf(user), capital(presenceText(store, peer))].filter(Boolean).join(". "),
+    peer && statusText(store, peer),
     peer && standingOf(store, peer),
     c.isGroup && c.left && store.whyReadOnly(c),
     guestUntilMs && t("guestUntil", { when: momentOf(guestUntilMs) }),
@@ -190,7 +191,12 @@ function group(store, c, invited) {
     store.account.mayInvite,
     store.mayInviteNewcomers,
     store.registration.open,
-    c.members.map(({ user, role }) => [store.user(user), presenceText(store, user), role]),
+    c.members.map(({ user, role }) => [
+      store.user(user),
+      presenceText(store, user),
+      statusText(store, user),
+      role,
+    ]),
   ];
   return section("group", look, () => groupSections(store, c, invited));
 }

@@ -1,14 +1,14 @@
 // The members of a group: their roles, adding and removing them, and how far they have read.
 import { Failure, messageOf } from "../data/failure.js";
 import { isWebhook } from "../data/users.js";
-import { avatar, head, personHead, row, tag } from "../parts/controls.js";
+import { avatar, handleOf, head, personHead, row, tag } from "../parts/controls.js";
 import { ask, toast, warn } from "../parts/dialog.js";
 import { Listing } from "../parts/listing.js";
 import { capital } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { Picker } from "../people/picker.js";
 import { showPerson } from "../people/person.js";
-import { presenceText } from "./presence.js";
+import { presenceText, statusText } from "./presence.js";
 
 const ROLES = { OWNER: t("owner"), ADMIN: t("admin") };
 
@@ -57,7 +57,9 @@ export function memberRow(store, c, { user: id, role }) {
       ],
       c.encryption && store.screens?.safetyParts(c, id),
     );
-  const note = isMe ? t("you") : !user.guest && !user.bot && capital(presenceText(store, id));
+  const state = isMe ? t("you") : !user.guest && !user.bot && capital(presenceText(store, id));
+  const status = statusText(store, id);
+  const note = status ? [state || handleOf(user), status].join(" · ") : state;
   return row(
     note
       ? head(avatar(user, store.stateOf(id)), user.displayName, note, !isMe && show)

@@ -12,7 +12,7 @@ import { $, hasKeyboard, icon, refill, say, showColumn } from "../parts/dom.js";
 import { bounded, listed, t, withWords } from "../parts/words.js";
 import { Log } from "./log.js";
 import { Panel } from "./panel.js";
-import { presenceText, typingText } from "./presence.js";
+import { presenceText, statusText, typingText } from "./presence.js";
 import { Selection } from "./selection.js";
 
 const CROWD = 3;
@@ -212,7 +212,7 @@ export class Pane {
       : c.isNotes
         ? [t("forYouAlone")]
         : c.peer
-          ? [face.bot ? t("bot") : presenceText(store, c.peer)]
+          ? [face.bot ? t("bot") : presenceText(store, c.peer), statusText(store, c.peer)]
           : [
               t("members", { count: c.memberCount }),
               c.open ? t("openGroupTag") : c.openHistory && t("openHistoryTag"),

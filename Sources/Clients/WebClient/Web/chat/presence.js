@@ -1,4 +1,4 @@
-// Who is here and who is typing, in words.
+// Who is here, with what status, and who is typing, in words.
 import { agoOf } from "../parts/times.js";
 import { listed, t } from "../parts/words.js";
 
@@ -10,6 +10,8 @@ export function presenceText(store, id) {
   if (Number(lastSeenMs)) return t("lastSeen", { when: agoOf(Number(lastSeenMs)) });
   return store.user(id).unclaimed ? t("notSignedInYet") : "";
 }
+
+export const statusText = (store, id) => store.users.availabilities?.statusText(id);
 
 export function typingText(store, c) {
   const names = c

@@ -122,6 +122,8 @@ export class Composer {
     this.paintAbout();
     this.paintReplaced();
     this.paintLimit();
+    if (c.peer) store.users.wantAvailabilities();
+    store.users.availabilities?.paintNote(c.peer, box.value);
     this.unheard?.paint();
   }
 

@@ -485,7 +485,8 @@ export class Store extends EventTarget {
     this.users.renewOld();
     this.loadAccount();
     this.retries.run("calls", async () => {
-      const { jitsiUrl, encryption = false } = await this.api.get("v1/me");
+      const { user, jitsiUrl, encryption = false } = await this.api.get("v1/me");
+      this.users.take(user);
       this.roomPrefix = jitsiUrl?.replace(/\/*$/, "/magpie-");
       this.changed();
       const mayHaveKeys = encryption && !this.me.guest;
@@ -614,5 +615,6 @@ export class Store extends EventTarget {
     if (writers.has(user) || this.stateOf(user) !== "OFFLINE") return;
     writers.add(user);
     this.link.tell({ watch: { users: [user] } });
+    this.users.renew([user]); // Their status may have become visible too.
   }
 }

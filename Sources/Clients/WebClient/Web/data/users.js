@@ -20,6 +20,8 @@ export class Users {
   renewedMs = 0;
   missed = new Set(); // These could not be read, and are asked for again.
 
+  availabilities; // people/availability/shown.js is here once somebody may have one.
+
   constructor(store) {
     this.store = store;
   }
@@ -35,7 +37,15 @@ export class Users {
 
   take(user) {
     this.known.set(user.id, user);
+    if (user.availability) this.wantAvailabilities();
     this.store.changed();
+  }
+
+  wantAvailabilities() {
+    if (!this.availabilities)
+      import("../people/availability/shown.js")
+        .then(({ Availabilities }) => (this.availabilities ??= new Availabilities(this.store)))
+        .catch(ignoreExpected);
   }
 
   takePresence(presence) {

@@ -6,6 +6,7 @@ import { $, el, hasKeyboard } from "../parts/dom.js";
 import { below, LINE, showMenu } from "../parts/menu.js";
 import { t } from "../parts/words.js";
 import { reportsBadge } from "../server/waiting.js";
+import { pauseAction, statusAction } from "./availability/own.js";
 
 export const themePick = (isInMenu) =>
   pick(
@@ -31,6 +32,8 @@ export function placesOf(commands) {
   const isMember = !store.isConfined;
   const { operator, devices } = store.account;
   return [
+    statusAction(store),
+    pauseAction(store),
     { icon: "person", label: t("profile"), run: () => commands.settings("profile") },
     {
       icon: "bell",

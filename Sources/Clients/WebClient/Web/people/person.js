@@ -1,4 +1,5 @@
 // What the user can do about another person.
+import { statusText } from "../chat/presence.js";
 import { ignoreExpected } from "../data/failure.js";
 import { isWebhook } from "../data/users.js";
 import { quoted } from "../message/summary.js";
@@ -101,7 +102,7 @@ export function showPerson(store, user, more = [], part) {
   const actions = [write, ...personActions(store, user), ...more].filter(Boolean);
   showCard(
     user,
-    [standingOf(store, user.id)],
+    [standingOf(store, user.id), statusText(store, user.id)],
     actions.sort((a, b) => Boolean(a.isBad) - Boolean(b.isBad)),
     part,
   );

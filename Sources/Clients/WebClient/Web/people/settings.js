@@ -35,6 +35,11 @@ export async function showSettings({ store, push, exit }, first) {
       isFirst: first === "notifications",
       make: (again) => notificationsPage(store, push, again),
     },
+    {
+      icon: "clock",
+      label: t("quietHours"),
+      make: async () => (await import("./availability/page.js")).quietPage(store),
+    },
     { icon: "half", label: t("looks"), make: looks },
     !store.me.guest && {
       icon: "laptop",
