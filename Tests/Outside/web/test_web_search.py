@@ -7,9 +7,9 @@ import pytest
 from old_clients import await_stored
 from people import Site
 from playwright.sync_api import Locator, Page, expect
-from rooms import Member, named
+from rooms import Member, named, new_operator
 from screens import Screens
-from servers import ROOT, wait_until
+from servers import ROOT, Server, wait_until
 from tabs import Tabs, has_its_files, press, reload, row, scroll_until
 
 pytestmark = pytest.mark.slow
@@ -169,10 +169,10 @@ def test_the_box_says_whom_it_takes_a_name_for(site: Site, tabs: Tabs, screens: 
     expect(page.locator("#hits .place", has_text="@")).to_have_count(0)
 
 
-def test_the_server_helps_with_names_that_the_page_cannot_give(site: Site, tabs: Tabs) -> None:
+def test_the_server_helps_with_names_that_the_page_cannot_give(server: Server, tabs: Tabs) -> None:
     """It finds a stranger by the other spelling, and the messages of a guest."""
-    ada = Member(site)
-    surname = f"Müller{ada.name}"
+    ada = new_operator(server)
+    site, surname = ada.site, f"Müller{ada.name}"
     named(site, f"Eva {surname}")
     room = ada.group(title="Visitors")
     visitor = ada.guest(site, room)

@@ -56,7 +56,8 @@ export function placeWords(store, href) {
     (href.startsWith(start) && href.slice(start.length).match(PLACE)) || [];
   if (!id) return undefined;
   const c = store.conversations.get(id);
-  if (!c?.kind) return t(seq ? "linkToMessage" : "linkToConversation");
+  if (!c?.kind) return seq ? t("linkToMessage") : t("linkToConversation");
   const name = store.titleOf(c);
-  return seq ? t(thread ? "threadInName" : "messageInName", { name }) : name;
+  if (!seq) return name;
+  return thread ? t("threadInName", { name }) : t("messageInName", { name });
 }
