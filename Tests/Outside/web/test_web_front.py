@@ -8,6 +8,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from conftest import Serve
 from media_files import picture
 from people import Site
 from phones import Phone
@@ -315,9 +316,9 @@ def test_a_mention_behind_the_panel_stays_unread(site: Site, tabs: Tabs, screens
     lunch.shows(page, 0)
 
 
-def test_a_mention_behind_the_panel_notifies(site: Site, browser: Browser) -> None:
+def test_a_mention_behind_the_panel_notifies(serve: Serve, browser: Browser) -> None:
     """On a phone that is turned on its side."""
-    lunch = Lunch(site)
+    lunch = Lunch(serve("--push-host", "127.0.0.1", "--rate-limits", "off").sites[0])
     with PushService() as pushes:
         inbox = pushes.inbox(lunch.ada.get("/v1/push-key")["publicKey"])
         with Phone(browser, lunch.ada, inbox) as phone:
