@@ -88,7 +88,7 @@ def test_all_that_is_written_in_the_panel_stays_in_the_thread(
     page.get_by_label("Also in the conversation").check()
     page.fill("#text", "For all")
     page.press("#text", "Enter")
-    expect(page.locator("#entries .msg").last).to_contain_text("In the thread")
+    expect(page.locator("#entries .msg").last).to_contain_text("In a thread")
     expect(page.locator("#details .day")).to_have_count(1)
     assert page.locator("#details pre").evaluate("(pre) => pre.scrollWidth <= pre.clientWidth")
     screens.look(page, "panel")

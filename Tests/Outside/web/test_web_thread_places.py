@@ -26,7 +26,6 @@ def test_hits_pins_and_the_heading_name_the_thread(
     lunch.do("pin", target=lunch.answer("Staging", root))
     lunch.answer("Staging it is", root, alsoInConversation=True)
     page = lunch.open(tabs)
-    expect(page.locator("#entries .msg").last).to_contain_text(NAME)
     page.click("#search-open")
     page.fill("#query", "staging")
     expect(page.locator("#hits .hit", has_text=NAME)).to_have_count(2)

@@ -11,18 +11,15 @@ import { Found, momentPart, notePart, Shared } from "./shared.js";
 
 // Messages, each below a button that leads to its place.
 function messagesPart(store, entries) {
-  const parts = entries.flatMap((entry) => [
+  const bare = (entry) => ({ ...entry, message: { ...entry.message, replyTo: 0, reactions: [] } });
+  const parts = entries.map(bare).flatMap((entry) => [
     momentPart(entry),
-    messagePart(
-      store,
-      { ...entry, message: { ...entry.message, replyTo: 0, reactions: [] } },
-      {
-        isFirst: true,
-        isNamed: entry.from !== store.me.id,
-        hidesTime: true,
-        thread: entry.thread > 0 && threadLookOf(store, store.at(entry.conversation), entry),
-      },
-    ),
+    messagePart(store, entry, {
+      isFirst: true,
+      isNamed: entry.from !== store.me.id,
+      hidesTime: true,
+      thread: entry.thread > 0 && threadLookOf(store, store.at(entry.conversation), entry),
+    }),
   ]);
   return {
     key: "messages",

@@ -47,10 +47,16 @@ export function threadLook(store, c, root) {
 }
 
 // The same for any message of the conversation. A reply leads to its place in the thread.
-export const threadLookOf = (store, c, entry) =>
-  isInThread(entry)
-    ? { root: entry.thread, seq: entry.seq, words: threadLabel(store, entry) }
-    : threadLook(store, c, entry.seq);
+export function threadLookOf(store, c, entry) {
+  const { seq, thread: root, message } = entry;
+  if (!isInThread(entry)) return threadLook(store, c, seq);
+  // A quote of the root names the thread already.
+  return {
+    root,
+    seq,
+    words: message?.replyTo === root ? t("inAThread") : threadLabel(store, entry),
+  };
+}
 
 const badge = (kind, ariaLabel, content) =>
   el("span", { class: classes("count", kind), role: "img", ariaLabel }, content);
