@@ -487,6 +487,10 @@ def test_the_keyboard_walks_through_30_mentions_among_20000_messages(
         page.keyboard.press(key)
         expect(focused).to_have_text(order[index])
     for text in order:
+        expect(focused).to_be_visible()
+        # A mention that was on the screen with an earlier one is read, and is passed over.
+        if text not in texts(page, ".unread").all_text_contents():
+            continue
         expect(focused).to_have_text(text)
         page.keyboard.press("Enter")
         expect(message(page, text)).to_be_focused()
