@@ -23,9 +23,8 @@ extension OperatorAccess {
 
     /// Has new accounts join an open group.
     func addDefaultGroup(_ group: ConversationID) throws {
-        _ = try patiently {
-            try exchange(SettingsCalls.updateSettings([.setDefaultGroup(group, true)]))
-        }
+        let request = SettingsCalls.updateSettings([.setDefaultGroup(group, true)])
+        _ = try patiently { try Blocking.wait { try await ask(request) } }
     }
 
     /// Nil when the server has no such conversation.
