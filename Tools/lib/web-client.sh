@@ -30,7 +30,7 @@ done
 # An empty configuration keeps esbuild from reading one in a folder above the checkout.
 echo '{}' >"$served/.tsconfig"
 minify() {
-    esbuild --minify-whitespace --charset=utf8 --log-level=warning \
+    esbuild --minify-whitespace --minify-identifiers --charset=utf8 --log-level=warning \
         --tsconfig="$served/.tsconfig" --outbase=. "$@"
 }
 # This bundle is not served. Making it proves that every imported file and name exists.

@@ -42,11 +42,11 @@ def served(folder: Path, files: dict[str, str]) -> dict[str, str]:
 
 
 def test_scripts_keep_their_addresses_and_style_sheets_are_joined(own_folder: Path) -> None:
-    """Names stay, even unused ones."""
+    """Exported names stay, and so does unused code."""
     assert served(own_folder, CLIENT) == {
         "index.html": CLIENT["index.html"],
-        "app.js": 'import{twice}from"./parts/twice.js";twice("é  é");\n',
-        "parts/twice.js": "export const twice=text=>text+text;\n",
+        "app.js": 'import{twice as i}from"./parts/twice.js";i("é  é");\n',
+        "parts/twice.js": "export const twice=c=>c+c;\n",
         "parts/unused.js": "const UNUSED=1;\n",
         "style.css": "b{top:2px}a{top:1px}p{top:0}\n",
     }
@@ -62,8 +62,9 @@ def test_only_the_workers_are_bundled(own_folder: Path) -> None:
     files = served(own_folder, CLIENT | workers)
     classic, module = files.pop("worker.js"), files.pop("decrypting-worker.js")
     assert files == served(own_folder, CLIENT)
-    assert "text+text" in classic and "import" not in classic
-    assert "text+text" in module and re.findall(r"import.*?;", module) == ['import"./files.js";']
+    twice = re.compile(r"(\w)=>\1\+\1")
+    assert twice.search(classic) and "import" not in classic
+    assert twice.search(module) and re.findall(r"import.*?;", module) == ['import"./files.js";']
 
 
 def test_the_output_does_not_depend_on_the_place_of_the_checkout(own_folder: Path) -> None:
