@@ -270,7 +270,6 @@ def test_the_push_of_a_reply_is_decrypted(serve: Serve, browser: Browser) -> Non
             "Bob: 🔒",
         )
         assert push.notification["title"] == "Secret › 🔒"
-        device.deliver(push, "Bob: Zinnia")
-        assert ["Secret › Flowers?", "Bob: Zinnia"] in device.notified()
+        device.deliver(push, "Bob: Zinnia", "Secret › Flowers?")
         assert not device.errors
         device.context.close()

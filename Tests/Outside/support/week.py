@@ -235,7 +235,7 @@ class Device:
             if text in (push := self.inbox.next()).text:
                 return push
 
-    def deliver(self, push: Push, body: str | None = None) -> None:
+    def deliver(self, push: Push, body: str | None = None, title: str = "") -> None:
         """Hands a push to the service worker, as the browser's push service would.
 
         `body` is the text of the notification, if the worker is to show another than the push has.
@@ -254,7 +254,7 @@ class Device:
         worker.evaluate(NOTE_SHOWING)
         session.send("ServiceWorker.deliverPushMessage", {**target, "data": push.text})
         wait_until(lambda: worker.evaluate("self.hasShown"), "the worker shows a notification")
-        shown = [push.notification["title"], body or push.notification["body"]]
+        shown = [title or push.notification["title"], body or push.notification["body"]]
         wait_until(lambda: shown in self.notifications(), f"the notification {shown}")
         blank.close()
 
