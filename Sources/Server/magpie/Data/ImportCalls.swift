@@ -24,7 +24,7 @@ extension OperatorAccess {
     /// Has new accounts join an open group.
     func addDefaultGroup(_ group: ConversationID) throws {
         let request = SettingsCalls.updateSettings([.setDefaultGroup(group, true)])
-        _ = try patiently { try Blocking.wait { try await ask(request) } }
+        _ = try Blocking.wait { try await ask(request) }
     }
 
     /// Nil when the server has no such conversation.

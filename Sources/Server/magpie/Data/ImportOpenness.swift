@@ -78,7 +78,7 @@ struct ImportOpenness {
     /// A later import leaves that choice as the operator has it. Blocks.
     mutating func note(
         _ source: Conversation, as group: ConversationID, isNew: Bool, on server: OperatorAccess
-    ) throws {
+    ) {
         guard source.isPublic else { return }
         if isNew { foundedCount += 1 } else { foundCount += 1 }
         guard isNew, opens(source), source.isGeneral else { return }
@@ -87,8 +87,11 @@ struct ImportOpenness {
             remarks.append(
                 "New accounts join \(source.title). To end that, run 'magpie admin settings "
                     + "--remove-group \(group)'.")
-        } catch let error as ServiceError where error.code == .conflict {
-            remarks.append("New accounts do not join \(source.title): \(error.detail).")
+        } catch {
+            // Stopping would not help: the next run finds the group, and leaves the choice alone.
+            remarks.append(
+                "New accounts do not join \(source.title): \(error). To have them join it, run "
+                    + "'magpie admin settings --add-group \(group)'.")
         }
     }
 

@@ -110,7 +110,7 @@ final class Importer {
             let made = try ImportGroup(
                 source, at: destination, atMs: atMs, isOpen: openness.opens(source), accounts,
                 rights, on: server)
-            try openness.note(source, as: made.id, isNew: destination.group == nil, on: server)
+            openness.note(source, as: made.id, isNew: destination.group == nil, on: server)
             group = made
             return (made.id, members, destination)
         }
