@@ -5,6 +5,7 @@ import re
 import pytest
 from conftest import Serve
 from encrypting import message
+from pairs import Pair
 from people import Site
 from playwright.sync_api import Browser, expect
 from push_service import PushService
@@ -57,6 +58,14 @@ def test_the_inbox_shows_who_has_reacted_and_counts_nothing(
     expect(rows).to_have_count(1)
     ada.erase(team.room, cake)
     expect(rows).to_have_count(0)
+
+
+def test_the_inbox_opens_an_encrypted_message_with_a_reaction(site: Site, tabs: Tabs) -> None:
+    pair = Pair(site)
+    react(pair.bob, pair.secret, pair.ann.tell(pair.secret, "Zinnias?"), "👍")
+    page = pair.open(tabs, "Open")
+    page.keyboard.press("Control+j")
+    expect(page.locator(".inbox .reacted p")).to_have_text(["Secret · Zinnias?"])
 
 
 def test_a_direct_reaction_notifies_until_the_switch_is_off(serve: Serve, browser: Browser) -> None:
