@@ -97,7 +97,7 @@ def test_a_device_offers_its_zone_and_never_sets_it_unasked(
     laptop.context.close()
 
     phone = settings_in("Asia/Tokyo")
-    phone.get_by_label("Sat").uncheck()
+    phone.get_by_role("checkbox", name="Sat").uncheck()
     screens.look(phone, "quiet-hours")
     assert save(phone) == {
         "zone": "Europe/Berlin",
@@ -105,7 +105,7 @@ def test_a_device_offers_its_zone_and_never_sets_it_unasked(
     }
     press(phone, "Use this device’s zone, Asia/Tokyo")
     assert save(phone)["zone"] == "Asia/Tokyo"
-    phone.get_by_label("Sat").check()
+    phone.get_by_role("checkbox", name="Sat").check()
     phone.get_by_label("To", exact=True).fill("22:00")
     press(phone, "Save")
     sees(phone, "never lets anything through")
