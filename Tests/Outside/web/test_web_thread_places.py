@@ -98,7 +98,7 @@ def test_members_reply_under_announcements(site: Site, tabs: Tabs, screens: Scre
     his = tabs.sign_in(lunch.ben)
     row(his, "Team").click()
     his.click("#people")
-    his.get_by_text("Members reply in threads", exact=True).click()
+    his.get_by_role("switch", name="Members reply in threads").click()
     sees(page, "Only admins write here. You can reply in threads.")
     screens.look(his, "switch")
     page.click("#details .stand-in")
