@@ -37,7 +37,7 @@ def test_a_contact_sees_a_status_as_text_and_a_pause(
     text.fill("x" * 101)
     tabs.expected.append("400")
     hers.click("#dialog-ok")
-    expect(hers.locator("#dialog-error")).to_contain_text("at most 100 characters")
+    expect(hers.locator("#dialog-error")).to_have_text("A status has at most 100 characters.")
     text.fill(MARKUP)
     press(hers, "🌴")
     screens.look(hers, "status")

@@ -2,7 +2,7 @@
 import { button, choice, field } from "../../parts/controls.js";
 import { ask, toast } from "../../parts/dialog.js";
 import { el } from "../../parts/dom.js";
-import { DAY_MS, HOUR_MS, MINUTE_MS, spanOf } from "../../parts/times.js";
+import { capital, DAY_MS, HOUR_MS, MINUTE_MS, spanOf } from "../../parts/times.js";
 import { t } from "../../parts/words.js";
 import { nowOf, statusOf, untilOf } from "./shown.js";
 
@@ -12,7 +12,13 @@ export const ownAvailability = (store) => store.user(store.me.id).availability ?
 
 // The parts that a change leaves out stay as they are.
 export async function changeAvailability(store, change) {
-  const availability = await store.api.call("PATCH", "v1/me/availability", change);
+  const availability = await store.api
+    .call("PATCH", "v1/me/availability", change)
+    .catch((problem) => {
+      // The server's sentence begins with a field such as "plan.zone", which tells a person nothing.
+      problem.message = capital(problem.message.replace(/^\w+\.\w+: /, ""));
+      throw problem;
+    });
   store.users.take({ ...store.user(store.me.id), availability });
 }
 
