@@ -74,9 +74,30 @@ extension Applier {
         }
         let own = KeySchema.ownReactions(message.conversation, by: user, to: target)
         guard try rows.get(.conversations, own) == nil else { return }
-        try changeReacted(of: message) {
-            $0.notes.removeAll { $0.target == target && $0.user == user }
+        try changeReacted(of: message) { row in
+            guard
+                let place = row.notes.firstIndex(where: { $0.target == target && $0.user == user })
+            else { return }
+            // No row says when the others have reacted, so one of them takes over the last note.
+            if row.notes.count(where: { $0.target == target }) == 1,
+                let other = try anyReactor(to: message)
+            {
+                row.notes[place].user = other
+            } else {
+                row.notes.remove(at: place)
+            }
         }
+    }
+
+    /// Somebody besides its author whose reaction to a message stands.
+    private func anyReactor(to message: Entry) throws -> UserID? {
+        var found: UserID?
+        let prefix = KeySchema.ownReactions(message.conversation, to: message.seq)
+        try rows.scan(.conversations, prefix: prefix) { rest, _ in
+            if let user = UserID(bytes: rest), user != message.from { found = user }
+            return found == nil
+        }
+        return found
     }
 
     /// Takes an erased message out of its author's inbox.
@@ -84,11 +105,13 @@ extension Applier {
         try changeReacted(of: message) { $0.notes.removeAll { $0.target == message.seq } }
     }
 
-    private func changeReacted(of message: Entry, _ change: (inout ReactedRow) -> Void) throws {
+    private func changeReacted(of message: Entry, _ change: (inout ReactedRow) throws -> Void)
+        throws
+    {
         let key = KeySchema.reacted(message.conversation, message.from)
         var row = try ReactedRow.read(rows, message.conversation, message.from)
         let before = row.notes
-        change(&row)
+        try change(&row)
         if row.notes == before { return }
         if row.notes.isEmpty {
             rows.delete(.conversations, key)

@@ -73,6 +73,17 @@ import Testing
         #expect(try reacted().isEmpty)
     }
 
+    @Test("A reaction that stands is listed again when all later ones are taken back")
+    mutating func refilled() throws {
+        let group = try world.group(users)
+        let seq = try world.write(by: ann, to: group)
+        for user in users[...4] { try react(by: user, to: seq, in: group) }
+        for user in users[2...4] { try react(by: user, to: seq, in: group, isRemoved: true) }
+        #expect(try reacted().map(\.reactors) == [[ReactorView(user: bob, emoji: ["👍"])]])
+        try react(by: bob, to: seq, in: group, isRemoved: true)
+        #expect(try world.rows.get(.conversations, KeySchema.reacted(group, ann)) == nil)
+    }
+
     @Test("A blocked person neither shows nor pushes the others out")
     mutating func blocked() throws {
         let group = try world.group(users)
