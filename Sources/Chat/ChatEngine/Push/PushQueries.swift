@@ -136,6 +136,20 @@ package struct PushQueries<View: RowView>: FeatureQueries {
         return push
     }
 
+    /// Whether a push that was made from `earlier` rows still says what these rows do, and goes
+    /// where they say.
+    package func isCurrent(
+        _ push: Push, for device: DeviceID, madeFrom earlier: ChatQueries<some RowView>,
+        nowMs: Milliseconds
+    ) throws -> Bool {
+        guard case .message(let entry, _, _, _) = push.content else { return true }
+        if try push.reactedTo != nil && reactedMessage(entry) == nil { return false }
+        let id = entry.conversation
+        return try [push.reactedTo ?? entry, push.root].compactMap(\.?.seq).allSatisfy {
+            try chat.search.entry(id, $0) == earlier.search.entry(id, $0)
+        } && subscription(push.user, device, nowMs: nowMs) == push.subscription
+    }
+
     /// The message of which an entry may tell a user. An edit that adds their name stands for its
     /// message.
     private func message(

@@ -205,20 +205,16 @@ final class PushWorker: @unchecked Sendable {
     }
 
     /// Whether the receiver blocks the sender may stand in a shard of other nodes. The snapshot
-    /// ages during the fetch, so a push whose message or subscription has changed is postponed.
+    /// ages during the fetch, so a push that is no longer current is postponed.
     private func push(
         of seqs: ClosedRange<EntrySequence>, to target: PushQueue.Target, _ queries: Queries,
         nowMs: Milliseconds
     ) throws -> Push? {
         let (id, user, device) = (target.conversation, target.user, target.device)
         let push = try queries.push.push(of: id, seqs, to: user, device, names, nowMs: nowMs)
-        guard let remote = queries.view.remote, remote.byteCount > 0,
-            case .message(let entry, _, _, _)? = push?.content
-        else { return push }
-        let seq = (push?.reactedTo ?? entry).seq
-        let isCurrent = shards.attempt { now in
-            try now.search.entry(id, seq) == queries.search.entry(id, seq)
-                && now.push.subscription(user, device, nowMs: nowMs) == push?.subscription
+        guard let push, let remote = queries.view.remote, remote.byteCount > 0 else { return push }
+        let isCurrent = shards.attempt {
+            try $0.push.isCurrent(push, for: device, madeFrom: queries, nowMs: nowMs)
         }
         guard try isCurrent.get() else { throw ServiceError(.unavailable, "the push is outdated") }
         return push

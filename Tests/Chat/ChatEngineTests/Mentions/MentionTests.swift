@@ -99,6 +99,32 @@ import Testing
         #expect(try !world.searchEarlierMentions())
     }
 
+    @Test mutating func aPushIsOutdatedWithoutItsRootOrItsReaction() throws {
+        let device = Make.device(1)
+        let subscription = PushSubscription(endpoint: "e", publicKey: [], secret: [], page: "")
+        try world.run(.push(.subscribe(ann, device, subscription)))
+        func expectOutdated(by change: MessageChange, in id: ConversationID) throws {
+            let seq = try #require(world.told.last).entry.seq
+            let (earlier, nowMs) = (world.ask, world.nowMs)
+            let found = try earlier.push.push(
+                of: id, seq...seq, to: ann, device, Make.names, nowMs: nowMs)
+            let push = try #require(found)
+            func isCurrent() throws -> Bool {
+                try world.ask.push.isCurrent(push, for: device, madeFrom: earlier, nowMs: nowMs)
+            }
+            #expect(try isCurrent())
+            try #require(try world.submit(change, by: bob, in: id).code == nil)
+            #expect(try !isCurrent())
+        }
+        let root = try world.write(by: bob, to: group)
+        _ = try world.reply(to: root, by: bob, in: group, naming: [ann])
+        try expectOutdated(by: .erase(root), in: group)
+        let direct = try world.direct(ann, bob, number: 95)
+        let own = try world.write(by: ann, to: direct)
+        try world.submit(.annotate(own, .reaction("👍", isRemoved: false)), by: bob, in: direct)
+        try expectOutdated(by: .annotate(own, .reaction("👍", isRemoved: true)), in: direct)
+    }
+
     @Test mutating func aMutedGroupPushesRepliesAndAddedNames() throws {
         var muted = OwnSettings()
         muted.mutedUntilMs = .max
