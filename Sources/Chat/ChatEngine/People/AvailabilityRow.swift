@@ -51,6 +51,18 @@ struct AvailabilityRules: Rules {
     }
 }
 
+extension Difference<AvailabilityRow> {
+    /// Words that their owner has removed or replaced do not come back.
+    func keepStatus() throws {
+        guard let status = older.availability.status, status != newer.availability.status else {
+            return
+        }
+        var row = older
+        row.availability.status = newer.availability.status
+        try keep("removed or replaced statuses", .erasure) { $0.rows.put(.accounts, key, row) }
+    }
+}
+
 /// Who sees what of an availability. It follows presence.
 extension RelationQueries {
     /// All of a user's availability, for the server's own decisions.

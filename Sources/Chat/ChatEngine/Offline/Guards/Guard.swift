@@ -35,7 +35,7 @@ extension RestoreRule {
         case clusterKey, needForInvitation, needForSecondFactor, membersMayInvite, defaultGroup
         case invitation, report, retentionPolicy, retentionDelay
         case profile, device, subscriptions, password, identities, secondFactor, botSettings
-        case account
+        case availability, account
         case deletion, head, groupProfile, retention, membership, relation
         case keyEpoch, wrappedKeys, entry, droppedEntries, retiredBlob
 
@@ -73,6 +73,8 @@ extension RestoreRule {
             case .secondFactor: .secondFactor
             case .botSettings:
                 Guard(ifLost: .opensNothing) { try $0.decoded(BotSettings.self)?.follow() }
+            case .availability:
+                Guard(ifLost: .opensNothing) { try $0.decoded(AvailabilityRow.self)?.keepStatus() }
             case .account:
                 Guard(ifLost: .denied { try $0.closeAccount() }) {
                     try $0.decoded(absent: Account())?.follow()

@@ -191,7 +191,8 @@ enum ChatRowKind: UInt16, CaseIterable {
             define("bot settings", .user, [], .row(BotSettings.self), .newer(.botSettings))
         case .secondFactor:
             define("second factor", .user, [], .row(SecondFactorRow.self), .newer(.secondFactor))
-        case .availability: define("availability", .user, [], .row(AvailabilityRow.self), .older)
+        case .availability:
+            define("availability", .user, [], .row(AvailabilityRow.self), .newer(.availability))
         case .feedHead: define("feed head", .user, [], .number("position"), .older)
         case .feed: define("feed", .user, [.id("conversation")], .row(FeedRow.self), .older)
         case .feedIndex:
