@@ -99,31 +99,49 @@ extension RelationQueries {
         return roles
     }
 
-    /// What those of `others` who are no strangers are to a user. Only friends and the members of
-    /// the user's small conversations are asked about, so a large group costs nothing.
+    /// What those of `others` who are no strangers are to a user.
     package func roles(
         of others: Set<UserID>, towards user: UserID, _ names: Names
     ) throws -> [UserID: Availability.Onlooker] {
         guard try view.get(.accounts, AvailabilityRow.key(user)) != nil else { return [:] }
-        var candidates: [UserID: ConversationID?] = [:]
-        var listing = Listing(cursor: nil, limit: limits.pageMax)
-        repeat {
-            let page = try friends(of: user, listing)
-            for friend in page.items { candidates[friend.user] = .some(nil) }
-            listing.cursor = page.cursor
-        } while listing.cursor != nil
-        let own = try chat.narrowedToAnswering().exports.conversations(ever: user)
-        let small = try chat.collect(own) { id in
-            try chat.smallAudience(of: id, asker: user).map { (id: id, members: $0.members) }
+        let (friends, all) = try known(to: user, among: others)
+        var acquainted = all
+        var likely: [UserID: ConversationID] = [:]
+        // Each question walks the other's list, so a crowd from a large group is left out first.
+        if acquainted.count > Self.askedOneByOneMax {
+            let own = try chat.narrowedToAnswering().exports.conversations(ever: user)
+            let small = try chat.collect(own) { id in
+                try chat.smallAudience(of: id, asker: user).map { (id: id, members: $0.members) }
+            }
+            for (id, members) in small.values {
+                for member in members { likely[member] = id }
+            }
+            acquainted.formIntersection(likely.keys)
         }
-        for (id, members) in small.values {
-            for member in members { candidates[member] = id }
-        }
-        let found = try chat.collect(others.filter(candidates.keys.contains).sorted()) { other in
-            try roles(of: other, towards: [user], likely: candidates[other] ?? nil, names)[user]
+        let found = try chat.collect(friends.union(acquainted).sorted()) { other in
+            try roles(of: other, towards: [user], likely: likely[other], names)[user]
                 .map { (other, $0) }
         }
         return Dictionary(uniqueKeysWithValues: found.values).merging([user: .owner]) { $1 }
+    }
+
+    private static var askedOneByOneMax: Int { 8 }
+
+    /// A user's friends among `others`, and the acquaintances among the rest. It reads nothing if
+    /// there is nobody but the user.
+    private func known(
+        to user: UserID, among others: Set<UserID>
+    ) throws -> (friends: Set<UserID>, acquainted: Set<UserID>) {
+        let others = others.subtracting([user])
+        if others.isEmpty { return ([], []) }
+        var found: Set<UserID> = []
+        var listing = Listing(cursor: nil, limit: limits.pageMax)
+        repeat {
+            let page = try friends(of: user, listing)
+            found.formUnion(page.items.map(\.user).filter(others.contains))
+            listing.cursor = page.cursor
+        } while listing.cursor != nil
+        return (found, try acquaintances(of: user, among: others.subtracting(found)))
     }
 
     /// Whether a user's name and picture are older than their availability by more than `slackMs`.
@@ -134,12 +152,14 @@ extension RelationQueries {
         return changedMs > (profile?.changedMs ?? 0) &+ slackMs
     }
 
-    /// The first `limit` users who have changed their availability since a time.
-    package func changedAvailabilities(since ms: Milliseconds, limit: Int) throws -> [UserID] {
-        let rows: [TableRow<UserKind>] = try chat.rows(
-            of: .changedAvailabilities, after: withUnsafeBytes(of: ms.bigEndian) { [UInt8]($0) },
-            limit: limit)
-        return rows.map(\.id)
+    /// The user, their friends and their acquaintances among the last `limit` or so who have
+    /// changed their availability since a time. The latest comes first.
+    package func changedAvailabilities(
+        since ms: Milliseconds, limit: Int, knownTo user: UserID
+    ) throws -> [UserID] {
+        let changed = try latest(in: .changedAvailabilities, since: ms, limit: limit)
+        let (friends, acquainted) = try known(to: user, among: Set(changed))
+        return changed.filter { $0 == user || friends.contains($0) || acquainted.contains($0) }
     }
 }
 

@@ -157,25 +157,30 @@ extension RelationQueries {
     /// Users who have changed their name or picture since a time: the latest of each shard, and
     /// about `limit` in all.
     package func changedProfiles(since ms: Milliseconds, limit: Int) throws -> [UserID] {
-        var found: [UserID] = []
+        try latest(in: .changedProfiles, since: ms, limit: limit)
+    }
+
+    /// The same for any table of times and users. The latest comes first.
+    func latest(in table: ShardTable, since ms: Milliseconds, limit: Int) throws -> [UserID] {
+        var found: [TableRow<UserKind>] = []
         let share = limit / shards.owners(of: .accounts).count
-        for shard in ShardTable.changedProfiles.prefixes(in: shards) {
+        for shard in table.prefixes(in: shards) {
             var left = share
-            let prefix = KeySchema.changedProfile(shard, at: 0).count
+            let first = table.key(at: ms, in: shard)
+            let prefix = first.count
             try view.scan(
-                .meta, from: KeySchema.changedProfile(shard, at: ms),
-                to: KeySchema.changedProfile(shard, at: .max), isReversed: true
+                .meta, from: first, to: table.key(at: .max, in: shard), isReversed: true
             ) { key, _ in
                 guard let user = UserID(bytes: key[min(prefix, key.count)...]) else {
                     throw EngineError.corruptRow(
                         keyspace: Keyspace.meta.rawValue, key: [UInt8](key), found: "a key's length"
                     )
                 }
-                found.append(user)
+                found.append(TableRow(key: [UInt8](key), id: user))
                 left -= 1
                 return left > 0
             }
         }
-        return found
+        return found.sorted { $1.place.lexicographicallyPrecedes($0.place) }.map(\.id)
     }
 }

@@ -105,9 +105,10 @@ final class LiveLookUps: Sendable {
             let (relations, limit) = (queries.relations, NodeLimits.profileScanMax)
             let changed = try relations.changedProfiles(since: sinceMs, limit: limit)
             let renamed = try relations.acquaintances(of: user, among: Set(changed))
-            let others = try relations.changedAvailabilities(since: sinceMs, limit: limit)
+            let others = try relations.changedAvailabilities(
+                since: sinceMs, limit: limit, knownTo: user)
             let roles = try relations.roles(of: user, towards: Array(renamed) + others, names)
-            let rest = others.reversed().filter { roles[$0] != nil && !renamed.contains($0) }
+            let rest = others.filter { roles[$0] != nil && !renamed.contains($0) }
             return (renamed.sorted() + rest).prefix(NodeLimits.profilesMax).map {
                 Acquaintance(user: $0, role: roles[$0] ?? .stranger)
             }
