@@ -18,6 +18,11 @@ const plain = new Map(); // tag → a notification that was shown without the se
 
 const conversationOf = (tag) => tag.split("/")[0];
 
+function isInThreadInFront({ id, history }, seq) {
+  const root = place().conversation === id && history.aside?.root;
+  return root && [seq, history.find(seq)?.thread].includes(root) && isLookedAt($("details"));
+}
+
 export const mayNotify = () =>
   globalThis.Notification?.permission === "granted" && preferences.notifies;
 
@@ -28,9 +33,12 @@ export class Notifier {
     store.link.addEventListener("frame", ({ detail: { entry } }) => {
       if (entry?.reaction) this.takeReaction(entryOf(entry)).catch(ignoreExpected);
     });
+    // The title of a reply has the words of its root.
     store.addEventListener("erased", ({ detail }) =>
       closeNotifications(({ tag, data }) =>
-        detail({ conversation: conversationOf(tag), seq: data?.seq }),
+        [data?.seq, data?.thread || data?.seq].some((seq) =>
+          detail({ conversation: conversationOf(tag), seq }),
+        ),
       ),
     );
     store.addEventListener("change", () => {
@@ -59,9 +67,15 @@ export class Notifier {
   // Only those in direct conversations notify. One that is taken back takes its notification along.
   async takeReaction(entry) {
     const { conversation, from, reaction } = entry;
-    if (from === this.store.me.id || this.store.at(conversation).isGroup) return;
-    if (!reaction.remove) return preferences.noReactions || this.take(entry);
+    const c = this.store.at(conversation);
+    if (from === this.store.me.id || c.isGroup) return;
     const [key, seq] = [`${conversation} reaction`, targetOf(entry)];
+    if (!reaction.remove) {
+      if (!isInThreadInFront(c, seq)) return preferences.noReactions || this.take(entry);
+      // A thread's mark ends at its last reply. Only that of the conversation holds back the push.
+      if (!c.unread && c.history.holdsAllAfter(c.read)) this.store.marks.see(c, entry.seq);
+      return;
+    }
     if (this.due.has(key) && targetOf(this.due.get(key)) === seq) this.due.delete(key);
     await closeNotifications(
       ({ tag, data }) => tag === `${conversation}/reaction` && data.seq === seq,
