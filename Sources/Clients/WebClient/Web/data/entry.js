@@ -64,7 +64,8 @@ export function indexOf(entries, seq) {
 }
 
 // The seq of the message that an entry changes, or 0.
-export const targetOf = (entry) => number((entry.reaction || entry.erase || entry.edit)?.target);
+export const targetOf = (entry) =>
+  number((entry.reaction || entry.erase || entry.edit || entry.callEnded)?.target);
 
 // Whether an entry shows only in the messages that it has changed.
 export const isChange = (entry) => Boolean(targetOf(entry) || entry.expiry);
@@ -74,6 +75,11 @@ export function changed(message, entry, me) {
   const { seq: revision, reaction, edit } = entry;
   if (message.revision >= revision) return message;
   if (entry.erase) return { erased: true, revision };
+  if (entry.callEnded) {
+    const { lengthMs, participants } = entry.callEnded;
+    const call = message.call && { end: { lengthMs, participants }, ...message.call };
+    return { ...message, call, revision };
+  }
   if (edit?.encrypted && !reaction) {
     // The earlier text stays in sight until the new one is open.
     const { encrypted, state, outerMentions, outerMedia = message.outerMedia } = edit;

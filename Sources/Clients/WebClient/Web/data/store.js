@@ -5,8 +5,9 @@
 //   c       A Conversation; conversation.js declares its fields. `store.at(id)` makes one for any
 //           id, and its `kind` is empty until the server has described it.
 //   entry   One step of a conversation's log: {conversation, seq, m, atMs, from, cid?} and one of
-//           message, edit, erase, reaction, pin, membership, settings and expiry. `m` counts the
-//           messages so far. `entryOf` turns the protocol's 64-bit strings into numbers. A message
+//           message, edit, erase, reaction, pin, membership, settings, expiry and callEnded. `m`
+//           counts the messages so far.
+//           `entryOf` turns the protocol's 64-bit strings into numbers. A message
 //           is {text?, media?, mentions?, replyTo, reactions?, revision, editedAtMs, erased?}.
 //           If it has `encrypted`, encryption/reader.js describes its `state`. An entry that is
 //           a reply in a thread has `thread` and `isHidden`; see `placed` in entry.js.
@@ -30,6 +31,7 @@
 //   encryption The code for encryption has loaded.
 //   refused    The server has refused a change of the user's own settings; the detail says why.
 //   restored   The server has gone back to a backup.
+//   signal     A browser in a call has said something; the detail is the frame. See calls/call.js.
 import { t, withWords } from "../parts/words.js";
 import { uuid } from "./api.js";
 import { Conversation } from "./conversation.js";
@@ -55,6 +57,7 @@ const FOLLOWED_UNREAD = 60; // The first page of a history holds no more.
 export class Store extends EventTarget {
   api;
   me;
+  device;
   shelf;
   link;
   retries;
@@ -96,6 +99,7 @@ export class Store extends EventTarget {
     super();
     this.api = api;
     this.me = session.user;
+    this.device = session.device;
     this.stays = session.stays;
     this.hadEncryption = `magpie.encryption.${this.me.id}` in localStorage;
     this.shelf = new LocalDatabase(this.me.id);
@@ -515,7 +519,8 @@ export class Store extends EventTarget {
     this.follow();
   }
 
-  take({ entry, gap, changed, mark, own, user, mine, relation, typing, presence }) {
+  take({ entry, gap, changed, mark, own, user, mine, relation, typing, presence, signal }) {
+    if (signal) return this.emit("signal", { ...signal, seq: number(signal.seq) });
     if (entry) this.takeEntry(entry);
     else if (gap) this.takeGap(this.at(gap.conversation), number(gap.head));
     else if (changed) this.takeChanged(changed);
