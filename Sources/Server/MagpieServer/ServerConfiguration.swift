@@ -37,6 +37,10 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var presenceSeconds = 0
     /// Seconds between the pings of an idle client.
     var heartbeatSeconds = 0
+    /// People may call each other.
+    package var offersCalls = false
+    /// A port of its own for the relay of calls; nil: it only shares the clients' port.
+    package var callPort: Int?
     /// The Jitsi server on which clients open calls.
     package var jitsiURL: String?
     /// People may set up end-to-end encryption and turn it on.

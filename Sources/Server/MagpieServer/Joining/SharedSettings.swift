@@ -9,7 +9,7 @@ package struct SharedSettings: Codable, Equatable, Sendable {
         "presenceTtl", "heartbeat", "jitsiUrl", "encryption", "oidcIssuer", "oidcClientId",
         "oidcName", "oidcScopes", "oidcParameters", "oidcRequire", "oidcCheckSeconds", "push",
         "pushContact", "pushHosts", "botHosts", "acmeDirectory", "acmeEmail", "fileLimit",
-        "userQuota",
+        "userQuota", "calls", "callPort",
     ]
     /// These may matter to the new node too, but they name files or places of one machine.
     private static let localKeys: [String] = [

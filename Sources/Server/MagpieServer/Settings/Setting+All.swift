@@ -69,8 +69,15 @@ extension Setting {
             "heartbeat", flag: "heartbeat", .number(3...60, of: "seconds"), \.heartbeatSeconds,
             default: 45, "Seconds between the pings by which idle clients notice a silent node."),
         Setting(
+            "calls", flag: "calls", .toggle, \.offersCalls, default: true,
+            "People may call each other, and the server relays what cannot go directly."),
+        Setting(
+            "callPort", flag: "call-port", .number(1...65_535), \.callPort,
+            sample: 3_478,
+            "A port for the media of calls, TCP and UDP, where a proxy has the clients' port."),
+        Setting(
             "jitsiUrl", flag: "jitsi-url", .url, \.jitsiURL, sample: "https://meet.example.org",
-            "The Jitsi server on which people call each other; without it there are no calls."),
+            "The Jitsi server on which people hold larger meetings."),
         Setting(
             "encryption", flag: "encryption", .toggle, \.offersEncryption, default: true,
             "End-to-end encryption may be set up and turned on; what is encrypted stays so."),
