@@ -10,13 +10,17 @@ package struct NodePorts: Sendable {
     package let uploads: any UploadsPort
     package let downloads: any DownloadPort
     package let exports: any ExportPort
+    /// Nil if calls are turned off.
+    package let voiceCalls: (any VoiceCallPort)?
     /// The gateway counts in it what waits on its side.
     package let budget: BacklogBudget
 
     package init(
         sockets: any SocketPort, authenticator: any Authenticator, uploads: any UploadsPort,
-        downloads: any DownloadPort, exports: any ExportPort, budget: BacklogBudget
+        downloads: any DownloadPort, exports: any ExportPort, budget: BacklogBudget,
+        voiceCalls: (any VoiceCallPort)? = nil
     ) {
+        self.voiceCalls = voiceCalls
         (self.sockets, self.authenticator, self.budget) = (sockets, authenticator, budget)
         (self.uploads, self.downloads, self.exports) = (uploads, downloads, exports)
     }
