@@ -18,6 +18,7 @@ package struct MessageContent: Equatable, Sendable {
         var media: [MediaReference] = []
         var encrypted: [UInt8]?
         var thread: ThreadLink?
+        var call: VoiceCall?
     }
 
     /// The bits of the byte behind the text.
@@ -28,6 +29,7 @@ package struct MessageContent: Equatable, Sendable {
         static let encrypted: UInt8 = 8
         static let thread: UInt8 = 16
         static let alsoInConversation: UInt8 = 32
+        static let call: UInt8 = 64
     }
 
     @usableFromInline let bytes: [UInt8]
@@ -35,11 +37,12 @@ package struct MessageContent: Equatable, Sendable {
     /// Content with all its parts.
     package init(
         text: String, replyTo: EntrySequence? = nil, mentions: [UserID] = [],
-        media: [MediaReference] = [], encrypted: [UInt8]? = nil, thread: ThreadLink? = nil
+        media: [MediaReference] = [], encrypted: [UInt8]? = nil, thread: ThreadLink? = nil,
+        call: VoiceCall? = nil
     ) {
         let extras = Extras(
-            replyTo: replyTo, mentions: mentions, media: media, encrypted: encrypted, thread: thread
-        )
+            replyTo: replyTo, mentions: mentions, media: media, encrypted: encrypted,
+            thread: thread, call: call)
         self.init(text.utf8Span.span, extras)
     }
 
@@ -104,6 +107,13 @@ package struct MessageContent: Equatable, Sendable {
         set { change { $0.thread = newValue } }
     }
 
+    /// What makes it a call. It stays outside ``encrypted``, and the text stands for it wherever
+    /// calls are unknown.
+    package var call: VoiceCall? {
+        get { isCall ? extras.call : nil }
+        set { change { $0.call = newValue } }
+    }
+
     /// Lends the UTF-8 of the text.
     @inlinable package func withText<Value>(_ body: (Span<UInt8>) -> Value) -> Value {
         body(bytes.span.extracting(textRange))
@@ -111,14 +121,16 @@ package struct MessageContent: Equatable, Sendable {
 
     /// The length of the text.
     package var textBytes: Int { textRange.count }
-    /// True if it answers nothing, names nobody, has no files, and is neither encrypted nor in a
-    /// thread.
+    /// True if it answers nothing, names nobody, has no files, and is neither encrypted, nor in a
+    /// thread, nor a call.
     package var isOnlyText: Bool { bits == 0 }
     package var hasMedia: Bool { bits & Has.media != 0 }
     /// Whether it has ``encrypted`` bytes.
     package var isEncrypted: Bool { bits & Has.encrypted != 0 }
     /// Whether it has a ``thread``.
     package var isInThread: Bool { bits & Has.thread != 0 }
+    /// Whether it has a ``call``.
+    package var isCall: Bool { bits & Has.call != 0 }
     /// Whether only its thread shows it, and not the conversation.
     package var isHiddenReply: Bool { bits & (Has.thread | Has.alsoInConversation) == Has.thread }
     /// What an erasure leaves of it: its place in a thread.
@@ -136,6 +148,7 @@ package struct MessageContent: Equatable, Sendable {
         let extras = extras
         var bytes = textBytes + extras.mentions.count * 40 + (extras.encrypted?.count ?? 0) * 4 / 3
         for item in extras.media { bytes += 320 + item.name.utf8.count + item.type.utf8.count }
+        if let call = extras.call { bytes += 96 + (call.end?.participants.count ?? 0) * 40 }
         return bytes
     }
 
@@ -176,6 +189,7 @@ package struct MessageContent: Equatable, Sendable {
         if !extras.mentions.isEmpty { bits |= Has.mentions }
         if !extras.media.isEmpty { bits |= Has.media }
         if extras.encrypted != nil { bits |= Has.encrypted }
+        if extras.call != nil { bits |= Has.call }
         if let thread = extras.thread {
             bits |= Has.thread | (thread.isAlsoInConversation ? Has.alsoInConversation : 0)
         }
@@ -184,6 +198,7 @@ package struct MessageContent: Equatable, Sendable {
         if let thread = extras.thread { writer.write(varint: thread.root) }
         if !extras.mentions.isEmpty { writer.write(ids: extras.mentions) }
         if let encrypted = extras.encrypted { writer.write(prefixed: encrypted) }
+        extras.call?.write(to: &writer)
         guard !extras.media.isEmpty else { return }
         writer.write(varint: UInt64(extras.media.count))
         for item in extras.media {
@@ -199,7 +214,7 @@ package struct MessageContent: Equatable, Sendable {
         let start = reader.offset
         let bits = try reader.readByte()
         if bits == 0 { return nil }
-        guard bits < 64, bits & (Has.thread | Has.alsoInConversation) != Has.alsoInConversation
+        guard bits < 128, bits & (Has.thread | Has.alsoInConversation) != Has.alsoInConversation
         else { throw .invalid(offset: start, what: "content bits") }
         var extras = Extras()
         if bits & Has.replyTo != 0 { extras.replyTo = try reader.readVarint() }
@@ -210,6 +225,7 @@ package struct MessageContent: Equatable, Sendable {
         }
         if bits & Has.mentions != 0 { extras.mentions = try reader.readIDs() }
         if bits & Has.encrypted != 0 { extras.encrypted = try reader.readPrefixedBytes() }
+        if bits & Has.call != 0 { extras.call = try VoiceCall(from: &reader) }
         guard bits & Has.media != 0 else { return extras }
         // The least a reference takes is 20 bytes, so a count cannot make us reserve much.
         let count = try reader.readCount(max: reader.remaining / 20)
@@ -234,7 +250,7 @@ extension MessageContent: CustomReflectable {
             self,
             children: [
                 "text": text, "replyTo": replyTo as Any, "mentions": mentions, "media": media,
-                "encrypted": encrypted as Any, "thread": thread as Any,
+                "encrypted": encrypted as Any, "thread": thread as Any, "call": call as Any,
             ], displayStyle: .struct)
     }
 }
