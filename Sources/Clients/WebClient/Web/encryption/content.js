@@ -62,7 +62,7 @@ const content = objectOf({
 // The fields of an upload that belong in a content.
 export const contentFile = (media) => file({ ...media, size: String(media.size) });
 
-function parse(bytes) {
+export function parseJSON(bytes) {
   try {
     return JSON.parse(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes));
   } catch {
@@ -70,4 +70,4 @@ function parse(bytes) {
   }
 }
 
-export const decodeContent = (bytes) => content(parse(bytes));
+export const decodeContent = (bytes) => content(parseJSON(bytes));

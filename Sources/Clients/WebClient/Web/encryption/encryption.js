@@ -11,6 +11,7 @@
 //   reader     Opens messages.
 //   unshown    Keeps messages unread that could not be opened.
 //   writer     Encrypts messages.
+//   signals    Seals and opens the signals of calls.
 //   members    Adds and removes people, and shares keys.
 //   defaults   The switch of a new direct conversation.
 //   eviction   What follows when the browser empties its storage.
@@ -29,6 +30,7 @@ import { phraseOf, secretOf, wordsIn } from "./phrase.js";
 import { Refusal, random } from "./primitives.js";
 import { Reader } from "./reader.js";
 import { Sightings } from "./sightings.js";
+import { Signals } from "./signals.js";
 import { Steps } from "./steps.js";
 import { Unshown } from "./unshown.js";
 import { Vault } from "./vault.js";
@@ -56,6 +58,7 @@ export class Encryption {
   reader;
   unshown;
   writer;
+  signals;
   members;
   defaults;
   eviction;
@@ -73,6 +76,7 @@ export class Encryption {
     this.reader = new Reader(store, this, (c) => this.watcher.noteVerified(c));
     this.unshown = new Unshown(store, this);
     this.writer = new Writer(store, this);
+    this.signals = new Signals(store, this);
     this.members = new Members(store, this);
     this.defaults = new Defaults(store, this);
     this.eviction = new Eviction(store, this);
@@ -256,13 +260,18 @@ export class Encryption {
 
   // ---- messages ----
 
-  // A send or an edit with plain fields.
-  async write(c, verb, body, cid) {
+  // Whether what the user is about to send must be encrypted. It acts on a switch that is on.
+  async mustEncrypt(c) {
     if (this.stateOf(c) === "pending") await this.defaults.lookUp(c);
     const state = this.stateOf(c);
     if (state === "undone") throw new EncryptionError("undone");
     if (state === "pending") await this.steps.turnOn(c, [this.defaults.readerOf(c)]);
-    if (state !== "plain") return this.writer[verb](c, body, cid);
+    return state !== "plain";
+  }
+
+  // A send or an edit with plain fields.
+  async write(c, verb, body, cid) {
+    if (await this.mustEncrypt(c)) return this.writer[verb](c, body, cid);
     if (body.media?.some(({ key }) => key)) throw new EncryptionError("plain_file");
     return this.store.request(c, verb, body, cid);
   }

@@ -37,7 +37,7 @@ export class Writer {
   }
 
   // It takes the fields of a plain send, with the root as `thread` and perhaps its `threadCid`.
-  async send(c, { text, mentions = [], replyTo, media = [], ...place }, cid) {
+  async send(c, { text, mentions = [], replyTo, media = [], call, ...place }, cid) {
     if (media.some(({ key }) => !key)) throw new EncryptionError("plain_file");
     const signed = await this.threadOf(c, place);
     const { thread, threadCid, alsoInConversation } = signed;
@@ -48,6 +48,7 @@ export class Writer {
     const outer = {
       thread,
       alsoInConversation,
+      call,
       mentions: this.outerMentions(mentions, quote && original),
       media: media.map(({ blob, thumbnail }) => ({ blob, thumbnail })),
     };
