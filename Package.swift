@@ -212,6 +212,7 @@ folder(
 folder(
     "Sources/FrontEnd",
     library("WebSocketCodec", [nioCore]),
+    library("TURN", ["CZlib", "Bytes", "Secrets"]),
     library(
         "WireProtocol", ["Bytes", "Encodings", "ChatModel", protobuf], exclude: ["magpie.proto"],
         // The scanners of frames hold a `Span`.

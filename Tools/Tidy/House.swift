@@ -69,6 +69,7 @@ enum House {
         "Session": ["ChatModel", "FanOut"],
         // FrontEnd
         "WebSocketCodec": ["FoundationEssentials", "NIOCore"],
+        "TURN": ["CZlib", "Secrets"],
         "WireProtocol": [
             "Encodings", "ChatModel", "Foundation", "FoundationEssentials", "SwiftProtobuf",
         ],

@@ -1,12 +1,21 @@
 private import CCrypto
 
-/// HMAC-SHA-256 (RFC 2104).
+/// HMAC (RFC 2104).
 package enum HMAC {
     /// 32 bytes that only a holder of `key` can make for `message`.
     package static func sha256(key: [UInt8], _ message: [UInt8]) -> [UInt8] {
-        var mac = [UInt8](repeating: 0, count: SHA256.byteCount)
+        mac(EVP_sha256(), key: key, message)
+    }
+
+    /// 20 such bytes, for protocols that demand SHA-1.
+    package static func sha1(key: [UInt8], _ message: [UInt8]) -> [UInt8] {
+        mac(EVP_sha1(), key: key, message)
+    }
+
+    private static func mac(_ hash: OpaquePointer?, key: [UInt8], _ message: [UInt8]) -> [UInt8] {
+        var mac = [UInt8](repeating: 0, count: Int(EVP_MD_get_size(hash)))
         let made = CCrypto.HMAC(
-            EVP_sha256(), key, Int32(clamping: key.count), message, message.count, &mac, nil)
+            hash, key, Int32(clamping: key.count), message, message.count, &mac, nil)
         precondition(made != nil, "HMAC failed")
         return mac
     }

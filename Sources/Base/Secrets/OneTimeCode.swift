@@ -1,5 +1,3 @@
-private import CCrypto
-
 /// Time-based one-time codes (RFC 6238) as every authenticator app makes them: HMAC-SHA-1, six
 /// digits, and steps of 30 seconds.
 package enum OneTimeCode {
@@ -9,12 +7,7 @@ package enum OneTimeCode {
 
     /// The code of a time step.
     package static func code(secret: [UInt8], step: UInt64) -> String {
-        var (counter, mac) = (step.bigEndian, [UInt8](repeating: 0, count: 20))
-        let made = withUnsafeBytes(of: &counter) {
-            CCrypto.HMAC(
-                EVP_sha1(), secret, Int32(clamping: secret.count), $0.baseAddress, 8, &mac, nil)
-        }
-        precondition(made != nil, "HMAC failed")
+        let mac = HMAC.sha1(key: secret, withUnsafeBytes(of: step.bigEndian) { Array($0) })
         let number = mac[Int(mac[19] & 15)...].prefix(4).reduce(0) { $0 << 8 | Int($1) }
         return String(String(1_000_000 + (number & 0x7FFF_FFFF) % 1_000_000).dropFirst())
     }

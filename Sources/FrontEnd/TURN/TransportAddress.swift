@@ -1,0 +1,26 @@
+/// An IP address and a port.
+package struct TransportAddress: Hashable, Sendable {
+    /// The address as IPv6 has it, which maps one of IPv4 to `::ffff:a.b.c.d`.
+    package let ip: UInt128
+    package let port: UInt16
+
+    /// The first byte of the address is the most significant one of `ipv4`.
+    package init(ipv4: UInt32, port: UInt16) {
+        self.init(ipv6: 0xFFFF << 32 | UInt128(ipv4), port: port)
+    }
+
+    /// The first byte of the address is the most significant one of `ipv6`.
+    package init(ipv6: UInt128, port: UInt16) {
+        (ip, self.port) = (ipv6, port)
+    }
+
+    /// Nil for an address of IPv6.
+    package var ipv4: UInt32? { ip >> 32 == 0xFFFF ? UInt32(truncatingIfNeeded: ip) : nil }
+
+    /// The made-up address of all allocations: 192.0.2.1, which RFC 5737 keeps out of networks.
+    static var relayedIP: UInt32 { 0xC000_0201 }
+
+    static func relayed(port: UInt16) -> TransportAddress { .init(ipv4: relayedIP, port: port) }
+
+    var isRelayed: Bool { self == .relayed(port: port) }
+}
