@@ -65,7 +65,7 @@ def test_the_inbox_opens_an_encrypted_message_with_a_reaction(site: Site, tabs: 
     react(pair.bob, pair.secret, pair.ann.tell(pair.secret, "Zinnias?"), "👍")
     page = pair.open(tabs, "Open")
     page.keyboard.press("Control+j")
-    expect(page.locator(".inbox .reacted p")).to_have_text(["Secret · Zinnias?"])
+    expect(page.locator(".inbox .reactions-to-me p")).to_have_text(["Secret · Zinnias?"])
 
 
 def test_a_direct_reaction_notifies_until_the_switch_is_off(serve: Serve, browser: Browser) -> None:

@@ -102,7 +102,7 @@ export class Reacted {
     const head = () => el("div", { class: "place" }, el("h3", {}, t("reactionsToYou")));
     return (
       rows.length > 0 &&
-      nested("reacted", () => el("div", { class: "reacted" }), [
+      nested("reacted", () => el("div", { class: "reactions-to-me" }), [
         { key: "head", make: head },
         nested("rows", () => el("ul"), rows),
       ])
