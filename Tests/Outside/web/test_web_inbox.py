@@ -479,7 +479,8 @@ def test_the_keyboard_walks_through_30_mentions_among_20000_messages(
     order = [text for room in labels for text in absence.meant[room]]
     expect(texts(page, ".unread")).to_have_text(order)
     asked = [one for one in page.evaluate("asked") if re.search("inbox|mentions|threads", one)]
-    assert asked == ["v1/inbox?limit=40"]
+    for_the_dot = "v1/inbox?limit=1&unread=true"
+    assert [one for one in asked if one != for_the_dot] == ["v1/inbox?limit=40"]
     focused = page.locator(".inbox a:focus p")
     expect(focused).to_have_text(order[0])
     screens.look(page, "week")

@@ -25,6 +25,7 @@ import { t, withWords } from "./parts/words.js";
 import { Exit, lastWords } from "./people/exit.js";
 
 const BANNER_MS = 3000;
+const DOT_MS = 2000; // The first screen does not wait for the dot of new reactions.
 const WATCHED = 100;
 
 class App {
@@ -35,6 +36,7 @@ class App {
   exit;
   commands;
   reports; // For operators, this promise has the count of the reports that wait.
+  dot;
   excuse; // The banner shows these words while there is no connection.
   isServing = false; // The server answers by HTTP, although it has refused the socket.
   isRenewing = false;
@@ -159,8 +161,15 @@ class App {
     if (!this.store.link.isHolder) nodes.check(); // The tab with the socket may have moved.
     this.renewToken();
     this.showEncryption();
+    setTimeout(() => this.showDot().catch(ignoreExpected), DOT_MS);
     if (place().conversation && !this.pane.current) await this.show(keptPlace());
     await this.offerInvitation();
+  }
+
+  async showDot() {
+    if (!this.store.link.isReady) return;
+    const { ReactionDot } = await import("./inbox/dot.js");
+    this.dot ??= new ReactionDot(this.store);
   }
 
   async offerInvitation() {

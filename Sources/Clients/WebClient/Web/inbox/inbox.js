@@ -7,6 +7,7 @@ import { $, arrange, el, say } from "../parts/dom.js";
 import { showPage } from "../parts/pages.js";
 import { MINUTE_MS } from "../parts/times.js";
 import { t } from "../parts/words.js";
+import { seeReactions } from "./dot.js";
 import { Mentioned } from "./mentioned.js";
 import { Reacted } from "./reacted.js";
 import { groupPart, morePart, threadGroupPart } from "./rows.js";
@@ -104,6 +105,7 @@ export class Inbox {
     this.paintedMs = Date.now();
     shown.update();
     if (isForMe) this.reacted.update();
+    if (isForMe && !document.hidden) seeReactions(store, this.reacted.items);
     const partOf = (group) =>
       shown === this.threads
         ? threadGroupPart(store, group, extend(group))

@@ -1,5 +1,5 @@
 // The user's own messages to which others have lately reacted. The server folds them by message and
-// leaves out blocked people. Nothing here is unread, so nothing is counted or marked.
+// leaves out blocked people. Nothing here is unread: dot.js has the only sign of what is new.
 import { entryOf, number, targetOf } from "../data/entry.js";
 import { ignoreExpected, messageOf } from "../data/failure.js";
 import { taggedName } from "../data/users.js";
