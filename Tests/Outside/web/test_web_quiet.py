@@ -37,8 +37,13 @@ def test_a_contact_sees_a_status_as_text_and_a_pause(
     text.fill("x" * 101)
     tabs.expected.append("400")
     hers.click("#dialog-ok")
-    expect(hers.locator("#dialog-error")).to_have_text("A status has at most 100 characters.")
+    expect(hers.locator("#dialog-error")).to_have_text(
+        "A status has at most 100 characters, and no invisible ones."
+    )
     text.fill(MARKUP)
+    hers.locator("#dialog").get_by_label("Emoji").fill(":palm_tree:")
+    hers.click("#dialog-ok")
+    expect(hers.locator("#dialog-error")).to_contain_text("Enter a single emoji")
     press(hers, "🌴")
     screens.look(hers, "status")
     confirm(hers)
@@ -79,15 +84,18 @@ def test_a_device_offers_its_zone_and_never_sets_it_unasked(
         go_to(page, "Settings", "Quiet hours")
         return page
 
-    def save(page: Page) -> dict[str, object]:
-        with page.expect_response(f"**{OWN}"):
-            press(page, "Save")
-        return own(ada)["plan"]
+    def is_saved(zone: str, period: dict[str, object]) -> None:
+        plan = {"zone": zone, "periods": [period]}
+        wait_until(lambda: own(ada).get("plan") == plan, f"the plan {plan}")
 
     laptop = settings_in("Europe/Berlin")
     press(laptop, "Add hours")
-    nights = {"days": [1, 2, 3, 4, 5, 6, 7], "startMinute": 1320, "endMinute": 420}
-    assert save(laptop) == {"zone": "Europe/Berlin", "periods": [nights]}
+    nights: dict[str, object] = {
+        "days": [1, 2, 3, 4, 5, 6, 7],
+        "startMinute": 1320,
+        "endMinute": 420,
+    }
+    is_saved("Europe/Berlin", nights)
     for button, name in [("Add people", "Mother"), ("Add conversations", "Alerts")]:
         press(laptop, button)
         laptop.get_by_role("checkbox", name=name).click()
@@ -99,16 +107,16 @@ def test_a_device_offers_its_zone_and_never_sets_it_unasked(
     phone = settings_in("Asia/Tokyo")
     phone.get_by_role("checkbox", name="Sat").uncheck()
     screens.look(phone, "quiet-hours")
-    assert save(phone) == {
-        "zone": "Europe/Berlin",
-        "periods": [nights | {"days": [1, 2, 3, 4, 5, 7]}],
-    }
+    is_saved("Europe/Berlin", nights | {"days": [1, 2, 3, 4, 5, 7]})
     press(phone, "Use this device’s zone, Asia/Tokyo")
-    assert save(phone)["zone"] == "Asia/Tokyo"
     phone.get_by_role("checkbox", name="Sat").check()
+    is_saved("Asia/Tokyo", nights)
     phone.get_by_label("To", exact=True).fill("22:00")
-    press(phone, "Save")
-    sees(phone, "never lets anything through")
+    sees(phone, "These hours cover the whole week.")
+    screens.look(phone, "refused-hours")
+    phone.get_by_label("To", exact=True).fill("08:00")
+    phone.keyboard.press("Escape")
+    is_saved("Asia/Tokyo", nights | {"endMinute": 480})
     phone.context.close()
 
 

@@ -2,21 +2,35 @@
 import { button, choice, field } from "../../parts/controls.js";
 import { ask, toast } from "../../parts/dialog.js";
 import { el } from "../../parts/dom.js";
-import { capital, DAY_MS, HOUR_MS, MINUTE_MS, spanOf } from "../../parts/times.js";
+import { DAY_MS, HOUR_MS, MINUTE_MS, spanOf } from "../../parts/times.js";
 import { t } from "../../parts/words.js";
 import { nowOf, statusOf, untilOf } from "./shown.js";
 
 const SUGGESTED = ["📅", "🍽️", "🚌", "🏠", "🤒", "🌴"];
+const PERIODS_MAX = 28;
+const EXCEPTIONS_MAX = 200;
 
 export const ownAvailability = (store) => store.user(store.me.id).availability ?? {};
+
+// The server's own sentences are in English, and begin with the name of a field.
+const refusalOf = (name, { plan }) =>
+  ({
+    "status.text": t("badStatusText"),
+    "status.emoji": t("badStatusEmoji"),
+    "plan.zone": t("badZone"),
+    "plan.periods":
+      plan?.periods.length > PERIODS_MAX
+        ? t("tooManyHours", { count: PERIODS_MAX })
+        : t("alwaysQuiet"),
+    exceptions: t("tooManyExceptions", { count: EXCEPTIONS_MAX }),
+  })[name];
 
 // The parts that a change leaves out stay as they are.
 export async function changeAvailability(store, change) {
   const availability = await store.api
     .call("PATCH", "v1/me/availability", change)
     .catch((problem) => {
-      // The server's sentence begins with a field such as "plan.zone", which tells a person nothing.
-      problem.message = capital(problem.message.replace(/^\w+\.\w+: /, ""));
+      problem.message = refusalOf(problem.field, change) ?? problem.message;
       throw problem;
     });
   store.users.take({ ...store.user(store.me.id), availability });

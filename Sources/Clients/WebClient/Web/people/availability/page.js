@@ -1,19 +1,19 @@
 // The settings of quiet hours: the pause, the weekly plan, and who gets through.
+import { Failure, messageOf } from "../../data/failure.js";
 import {
   avatar,
   caption,
   checkbox,
   choice,
   field,
-  form,
   head,
   iconButton,
   row,
   rows,
   textButton,
 } from "../../parts/controls.js";
-import { ask, toast } from "../../parts/dialog.js";
-import { el, plain } from "../../parts/dom.js";
+import { ask, tell, toast } from "../../parts/dialog.js";
+import { el, plain, say } from "../../parts/dom.js";
 import { focusHeading } from "../../parts/pages.js";
 import { loadSheet } from "../../parts/sheet.js";
 import { Ticks } from "../../parts/ticks.js";
@@ -30,7 +30,7 @@ const weekday = new Intl.DateTimeFormat(language, { weekday: "short" });
 const nameOfDay = (day) => weekday.format(new Date(2024, 0, day)); // That year began on a Monday.
 
 function timeField(label, minute) {
-  const node = field(label, { type: "time", required: true });
+  const node = field(label, { type: "time" });
   node.control.valueAsNumber = minute * 60_000;
   return node;
 }
@@ -40,7 +40,6 @@ function periodBox({ days, startMinute = 0, endMinute = 0 }, removed) {
   const boxes = DAYS.map((day) => {
     const box = checkbox(nameOfDay(day));
     box.control.checked = days.includes(day);
-    box.onchange = () => boxes[0].control.setCustomValidity(chosen().length ? "" : t("chooseADay"));
     return box;
   });
   const chosen = () => DAYS.filter((day) => boxes[day - 1].control.checked);
@@ -66,8 +65,9 @@ function periodBox({ days, startMinute = 0, endMinute = 0 }, removed) {
   return node;
 }
 
-// This device offers its zone. Only saving sets it, so a journey does not move the plan.
-function planForm(store) {
+// Each change is saved at once. This device only offers its zone to a plan that has one, so a
+// journey does not move the plan.
+function planParts(store) {
   const { plan } = ownAvailability(store);
   const here = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const names = new Set([plan?.zone ?? here, here, ...Intl.supportedValuesOf("timeZone")]);
@@ -75,11 +75,11 @@ function planForm(store) {
   const zone = choice(t("timeZone"), zones, plan?.zone ?? here);
   const offer = textButton(t("useZone", { zone: here }), () => {
     zone.control.value = here;
-    paint();
+    changed();
     zone.control.focus();
   });
   const removed = () => {
-    paint();
+    changed();
     add.focus();
   };
   const list = el(
@@ -89,20 +89,45 @@ function planForm(store) {
   );
   const add = textButton(t("addHours"), () => {
     list.append(periodBox(NIGHTS, removed));
-    paint();
+    changed();
     list.lastChild.querySelector("input").focus();
   });
   function paint() {
     zone.hidden = !list.firstChild;
     offer.hidden = zone.hidden || zone.control.value === here;
   }
-  zone.onchange = paint;
-  paint();
-  return form([t("planNote"), list, add, zone, offer], t("save"), async () => {
+  const error = el("p", { class: "bad", role: "alert", hidden: true });
+  async function save() {
     const periods = [...list.children].map((node) => node.read());
+    if (periods.some(({ days }) => !days.length)) throw new Failure(t("chooseADay"));
+    if (periods.some((one) => Number.isNaN(one.startMinute + one.endMinute)))
+      throw new Failure(t("enterBothTimes"));
     await changeAvailability(store, { plan: { zone: zone.control.value, periods } });
+    say(error, "");
     toast(t("saved"));
-  });
+  }
+  function refused(words) {
+    if (!error.parentNode.offsetParent) return tell(t("theChangeWasNotKept"), words);
+    say(error, `${t("theChangeWasNotKept")}. ${words}`);
+    error.scrollIntoView({ block: "nearest" });
+  }
+  // One call runs at a time, and takes all that has changed meanwhile.
+  let saving = Promise.resolve();
+  let isDue = false;
+  function changed() {
+    paint();
+    if (isDue) return;
+    isDue = true;
+    saving = saving
+      .then(() => {
+        isDue = false;
+        return save();
+      })
+      .catch((problem) => void refused(messageOf(problem)));
+  }
+  paint();
+  const parts = [list, error, add, zone, offer];
+  return [t("planNote"), el("div", { class: "form plan", onchange: changed }, ...parts)];
 }
 
 function exceptionParts(store) {
@@ -165,7 +190,7 @@ function exceptionParts(store) {
   return [t("exceptionsNote"), node, el("div", { class: "chips" }, ...buttons)];
 }
 
-// A new pause must not cost a plan that is not saved yet, so the row paints itself.
+// A new pause must not cost a plan that is half filled in, so the row paints itself.
 function pauseRow(store) {
   const node = rows();
   function paint(hasChanged) {
@@ -184,7 +209,7 @@ export async function quietPage(store) {
     t("quietEffect"),
     pauseRow(store),
     el("h3", {}, t("weeklyPlan")),
-    planForm(store),
+    ...planParts(store),
     el("h3", {}, t("alwaysGetThrough")),
     ...exceptionParts(store),
   ];
