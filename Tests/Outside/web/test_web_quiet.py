@@ -1,5 +1,6 @@
 """Statuses, pauses and quiet hours in the web client."""
 
+import re
 import time
 from datetime import datetime, timedelta
 from zoneinfo import ZoneInfo
@@ -18,7 +19,7 @@ from week import Device, Record
 pytestmark = pytest.mark.slow
 
 OWN = "/v1/me/availability"
-MARKUP = "<img src=x> *away*"
+MARKUP = "<img src=x> *away* until Monday, ask Cyra about the release"
 
 
 def own(person: Member) -> dict[str, dict[str, object]]:
@@ -48,8 +49,13 @@ def test_a_contact_sees_a_status_as_text_and_a_pause(
     screens.look(hers, "status")
     confirm(hers)
     expect(his.locator("#open-state")).to_contain_text(f"🌴 {MARKUP}")
+    expect(hers.locator("#me .sign")).to_have_text("🌴")
+    his.set_viewport_size({"width": 390, "height": 844})
+    face, name = (his.locator(one).bounding_box() for one in ("#open .head .avatar", "#open-title"))
+    assert face and name and face["x"] + face["width"] < name["x"]
     go_to(hers, "Pause notifications")
     confirm(hers)
+    expect(hers.locator("#me")).to_have_accessible_description(re.compile("Not notified until"))
     expect(his.locator("#quiet")).to_contain_text("Not notified until")
     screens.look(his, "not-notified")
     hers.click("#me")

@@ -272,6 +272,7 @@ class App {
     if (store.encryption?.delaysPaint) return;
     const me = store.user(store.me.id);
     refill($("me"), me, () => [avatar(me)]);
+    store.users.availabilities?.paintOwn();
     $("me").ariaLabel = t("ownMenu", { name: me.displayName });
     if (store.account.operator)
       this.reports ??= withWords(() => import("./server/waiting.js"))

@@ -1,6 +1,6 @@
 // What the page shows of people's statuses and quiet times. No frame tells that one has ended, or
 // that quiet hours have begun.
-import { $, el, icon, say } from "../../parts/dom.js";
+import { $, el, icon, refill, say } from "../../parts/dom.js";
 import { DAY_MS, MINUTE_MS, momentOf, timeOf } from "../../parts/times.js";
 import { t } from "../../parts/words.js";
 
@@ -23,6 +23,7 @@ export class Availabilities {
     icon("mute"),
     el("span"),
   );
+  #own = el("span", { class: "sign", ariaHidden: "true" });
   #alarm; // The page is painted at this {ms, timer}.
   #asked = {}; // This {peer, ms} was read last for the message box.
 
@@ -42,6 +43,21 @@ export class Availabilities {
     const { emoji = "", text = "", untilMs } = statusOf(this.#store, id) ?? {};
     this.#paintAt(Number(untilMs));
     return (emoji || text) && `\u2068${`${emoji} ${text}`.trim()}\u2069`;
+  }
+
+  // On the user's own picture, so that they do not forget it. A pause goes before a status.
+  paintOwn() {
+    const store = this.#store;
+    const { id } = store.me;
+    const untilMs = Number(store.user(id).availability?.pausedUntilMs);
+    const pause = untilMs > nowOf(store) && t("notNotifiedUntil", { when: untilOf(untilMs) });
+    const emoji = !pause && statusOf(store, id)?.emoji;
+    const title = [pause, this.statusText(id)].filter(Boolean).join(", ");
+    this.#paintAt(untilMs);
+    refill(this.#own, [!pause, emoji], () => [emoji || icon(pause ? "mute" : "smile")]);
+    $("me").title = title;
+    if (!title) this.#own.remove();
+    else if (!this.#own.isConnected) $("me").append(this.#own);
   }
 
   // Above the message box of a direct conversation. The other person is read again when it opens,
