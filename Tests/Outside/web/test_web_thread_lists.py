@@ -58,6 +58,16 @@ def test_a_conversation_lists_its_threads(lunch: Lunch, tabs: Tabs, screens: Scr
     expect(listed.first).to_have_text("On 3.")
     new.press("Enter")
     expect(in_panel(page, "Decided")).to_be_in_viewport()
+    page.go_back()
+    expect(listed.first).to_have_text("On 3.")
+    page.set_viewport_size({"width": 390, "height": 844})
+    listed.first.click()
+    expect(in_panel(page, "On 3.")).to_be_visible()
+    page.go_back()
+    expect(listed.first).to_have_text("On 3.")
+    page.go_back()
+    expect(page.locator("#details")).to_be_hidden()
+    expect(page.locator("#entries")).to_be_visible()
 
 
 def test_the_row_shows_the_draft_of_a_thread(lunch: Lunch, tabs: Tabs) -> None:

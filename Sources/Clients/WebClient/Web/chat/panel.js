@@ -28,7 +28,8 @@ export class Panel {
     return attempt(async () => {
       const { PAGES } = await withWords(() => import("./pages.js"));
       if (c !== this.pane.current) return;
-      const from = this.isOpen && this.name === "details" && name !== "details" && "details";
+      const leadsOn = { details: name !== "details", threads: name === "thread" };
+      const from = this.isOpen && leadsOn[this.name] && this.name;
       this.hide();
       Object.assign(this, {
         name,

@@ -1,4 +1,5 @@
 // The panel's page with all threads of a conversation, by their newest reply.
+import { ignoreExpected } from "../data/failure.js";
 import { morePart, threadListParts } from "../inbox/rows.js";
 import { ThreadLists } from "../inbox/threads.js";
 import { notePart } from "../chat/shared.js";
@@ -17,12 +18,24 @@ class AllThreads extends ThreadLists {
 
 let all; // It listens to the store for as long as that lives, so all pages share it.
 
-export function threads({ store, c }) {
+export function threads({ store, pane, c }) {
   if (all?.store !== store) all = new AllThreads(store);
   const list = el("div", { class: "gathered" });
   const act = (run) => () => {
     run();
     store.changed();
+  };
+  // The thread opens as a page of the panel instead of by its address, so that Back leads here.
+  list.onclick = (event) => {
+    const [, number, isThread] = event.target.closest("a")?.hash.split("/") ?? [];
+    const seq = Number(number);
+    const root = isThread ? seq : seq && c.history.peek(seq)?.thread;
+    if (!root || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    pane.panel
+      .show("thread", { root, seq: isThread ? 0 : seq })
+      .then(() => c === pane.current && pane.log.jumpTo(root))
+      .catch(ignoreExpected);
   };
   all.clear();
   const group = all.add(c);
