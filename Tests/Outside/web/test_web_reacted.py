@@ -14,7 +14,7 @@ from rooms import Member, react
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, go_to, is_listed
-from teams import Team, mark_read
+from teams import Team, frame, mark_read, send_all
 from week import Device, Record
 
 pytestmark = pytest.mark.slow
@@ -95,6 +95,12 @@ def test_a_direct_reaction_notifies_until_the_switch_is_off(serve: Serve, browse
         assert laptop.notified() == shown
         mark_read(ada, direct, seq)
         wait_until(lambda: not laptop.notifications(), "the end of what was read", 10)
+
+        reply = send_all(ada, [frame("send", direct, text="Hi", thread=his)])[0]
+        seq = int(react(ben, direct, reply, "👍")["sent"]["seq"])
+        wait_until(lambda: ["Ben › Hello", "👍 → Hi"] in laptop.notified(), "the thread's name")
+        mark_read(ada, direct, seq)
+        wait_until(lambda: not laptop.notifications(), "the end of that too", 10)
 
         laptop.page.close()
         react(ben, direct, table, "🙏")

@@ -1,6 +1,7 @@
 // Tells screen readers of direct messages and mentions outside the open conversation. It says who
 // and where, not what, and sums up all that comes during the pause after it has spoken.
 import { taggedName } from "../data/users.js";
+import { inThreadText, threadName } from "../message/thread.js";
 import { place } from "../parts/address.js";
 import { $ } from "../parts/dom.js";
 import { listed, t } from "../parts/words.js";
@@ -40,10 +41,14 @@ export class Announcer {
       return t("heardSeveral", { count, places: listed(due.map(([c]) => store.titleOf(c))) });
     const [[c, { entry }]] = due;
     const fields = { name: taggedName(store.user(entry.from)), place: store.titleOf(c) };
-    if (entry.isHidden && !store.callsMe(entry)) return t("heardThread", fields);
-    if (!c.isGroup) return t("heardDirect", fields);
-    return entry.message?.mentions?.includes(store.me.id)
-      ? t("heardMention", fields)
-      : t("heardReply", fields);
+    const words = entry.thread && threadName(store, c.history.peek(entry.thread));
+    if (entry.isHidden && !store.callsMe(entry))
+      return words ? t("heardNamedThread", { ...fields, words }) : t("heardThread", fields);
+    const sentence = !c.isGroup
+      ? t("heardDirect", fields)
+      : entry.message?.mentions?.includes(store.me.id)
+        ? t("heardMention", fields)
+        : t("heardReply", fields);
+    return entry.thread ? `${sentence}. ${inThreadText(words)}` : sentence;
   }
 }

@@ -25,9 +25,9 @@ export async function showReaction(store, c, entry) {
   const own = c.peer && (c.history.find(seq) ?? (await c.history.fetch(seq)));
   if (own?.from !== store.me.id || !own.message || own.message.erased) return undefined;
   return show(
-    taggedName(store.user(entry.from)),
+    taggedName(store.user(entry.from)) + (await threadOf(store, c, own)),
     `${entry.reaction.emoji} → ${lineOf(store, own)}`,
-    { conversation: c.id, seq, reaction: entry.seq },
+    { conversation: c.id, seq, thread: own.thread, reaction: entry.seq },
     sound() || !preferences.sounds,
   );
 }

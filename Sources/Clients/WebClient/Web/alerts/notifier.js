@@ -114,6 +114,8 @@ export class Notifier {
     if (!isMeant || !document.hasFocus() || isOpen) return;
     const { Announcer } = await withWords(() => import("./announcer.js"));
     await store.users.learnFrom([entry]);
+    if (entry.thread && c.history.peek(entry.thread) === undefined)
+      await c.history.fetch(entry.thread).catch(ignoreExpected);
     this.announcer ??= new Announcer(store);
     this.announcer.take(c, entry);
   }

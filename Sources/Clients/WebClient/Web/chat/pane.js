@@ -5,6 +5,7 @@ import { ignoreExpected, messageOf } from "../data/failure.js";
 import { taggedName } from "../data/users.js";
 import { listenToMessages, listenToNames } from "../message/gestures.js";
 import { isShown, messageLine } from "../message/summary.js";
+import { threadLabel } from "../message/thread.js";
 import { goToList } from "../parts/address.js";
 import { avatar } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
@@ -53,8 +54,9 @@ export class Pane {
     store.addEventListener("news", ({ detail: entry }) => {
       const { conversation, from, message } = entry;
       const author = store.user(from);
+      const who = taggedName(author) + (entry.thread ? `, ${threadLabel(store, entry)}` : "");
       if (conversation === this.current?.id && this.current.isOnShow(entry))
-        $("heard").textContent = `${taggedName(author)}: ${messageLine(store, message, author)}`;
+        $("heard").textContent = `${who}: ${messageLine(store, message, author)}`;
     });
     store.addEventListener("people", () => this.watch());
     store.addEventListener("restored", () => {
