@@ -77,6 +77,23 @@ def test_the_row_shows_the_draft_of_a_thread(lunch: Lunch, tabs: Tabs) -> None:
     page.fill("#details #text", "Half a thought")
     row(page, "Other").click()
     expect(row(page, "Team")).to_contain_text("Draft: Half a thought")
+    row(page, "Team").click()
+    expect(page.locator("#details #text")).to_have_value("Half a thought")
+
+
+def test_a_reply_is_announced_with_its_thread_and_a_closed_thread_says_why(
+    lunch: Lunch, tabs: Tabs, screens: Screens
+) -> None:
+    page = lunch.open(tabs)
+    line(page, lunch.root).click()
+    expect(page.locator("#details #text")).to_be_visible()
+    lunch.answer("I have", lunch.question)
+    expect(page.locator("#announced")).to_have_text(
+        "Ben replied in the thread “Who has the key?” in Team"
+    )
+    lunch.ben.change("PATCH", lunch.path, {"adminsOnly": True})
+    expect(page.locator("#details .write")).to_contain_text("Only admins can write in this group.")
+    screens.look(page, "closed")
 
 
 def test_the_inbox_lists_followed_threads_and_drafts(

@@ -37,7 +37,7 @@ export class List {
     $("list").onkeydown = (event) => this.key(event);
     $("list").onclick = ({ target }) => {
       const row = target.closest(".row");
-      if (row) go(row.key);
+      if (row) go(row.key, this.goalOf(store.at(row.key)));
     };
     onHold($("list"), ".row:not(.left)", (row, place) => this.showMenu(store.at(row.key), place));
     $("list-left").onclick = () => attempt(() => this.toggleLeft());
@@ -216,6 +216,13 @@ export class List {
     ];
   }
 
+  // A row that shows the draft of a thread leads there, unless something is unread.
+  goalOf(c) {
+    if (c.isNew || c.draft.text.trim() || this.preview(c)[1] !== t("draft")) return undefined;
+    const [root] = [...c.threadDesks].find(([, { draft }]) => draft.text.trim()) ?? [];
+    return root && `${root}/thread`;
+  }
+
   row(c) {
     const { store } = this;
     const face = store.faceOf(c);
@@ -343,7 +350,7 @@ export class List {
     if (one && (isMenu || event.key === "Enter" || event.key === " ")) {
       if (one.takes) one.takes(isMenu);
       else if (isMenu) this.showMenu(one);
-      else this.open(one);
+      else this.open(one, this.goalOf(one));
     } else if (shown[next]) {
       this.active = shown[next].id;
       this.reveal(shown[next]);
@@ -357,10 +364,10 @@ export class List {
     $(`c-${id}`)?.scrollIntoView({ block: "nearest" });
   }
 
-  open(c) {
+  open(c, goal) {
     this.active = null;
     this.selected = c.id;
-    go(c.id);
+    go(c.id, goal);
     this.reveal(c);
   }
 

@@ -18,6 +18,7 @@ export class ThreadBox {
     $("text").focus();
   });
   #also = checkbox(t("alsoInConversation"));
+  #why = el("p", { class: "note" });
   #footer;
 
   // `down` is the button above the box. `sent` runs when a reply has gone to the outbox.
@@ -27,7 +28,7 @@ export class ThreadBox {
     this.#sent = sent;
     this.root = root;
     this.desk = this.#c.deskOf(root);
-    this.#footer = el("footer", { class: "write" }, down, this.#inPanel, this.#also);
+    this.#footer = el("footer", { class: "write" }, down, this.#why, this.#inPanel, this.#also);
     // Enter sends after a tick too. Whoever has come to the tick box by keyboard stays there.
     const { control } = this.#also;
     control.onchange = () => hasKeyboard && !control.matches(":focus-visible") && this.focus();
@@ -77,6 +78,7 @@ export class ThreadBox {
     }
     say(this.#inPane, this.#c.draft.text.trim().slice(0, 200) || t("message"));
     say(this.#inPanel, this.desk.draft.text.trim().slice(0, 200) || t("writeAReply"));
+    say(this.#why, this.#pane.store.whyReadOnly(this.#c, true));
     this.#inPanel.hidden = this.#isLent || !this.#mayWrite;
     this.#inPane.hidden = this.#also.hidden = !this.#mayWriteOutside;
     this.#also.control.disabled = Boolean(this.desk.edit);
