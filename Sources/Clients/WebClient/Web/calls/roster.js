@@ -1,13 +1,118 @@
-// Who is in which call. `conversation` is always an id.
+// Who is in which call, by the signals that this tab has heard. The server does not know.
+//
+//   here      A participant repeats it to all members: {stamp, joinedMs, isMuted, isMicrophoneLost,
+//             hasCamera, hasScreen}. `joinedMs` is by the server's clock.
+//   left      {stamp, reason}
+//   declined  It goes to the user's own devices.
+//   peer      It goes to one device; see peer.js.
+//
+// Emits "change", and "peer" with {conversation, seq, user, device, signal}.
+import { ignoreExpected } from "../data/failure.js";
+import { postEnd, postSignal } from "./requests.js";
+import { unseal } from "./sealing.js";
+
+export const HERE_MS = 3000;
+const SILENCE_MS = 10_000;
+const ANSWERS_KEPT = 100;
+const DECLINE_AGAIN_MS = [1000, 4000];
+
+const keyOf = (...parts) => parts.join(" ");
+export const nameOf = ({ user, device }) => keyOf(user, device);
+
 class Roster extends EventTarget {
-  inCall(_conversation, _seq) {
-    return [];
+  store;
+  // The last word of each device in each call. A `left` stays, so that no late `here` undoes it.
+  heard = new Map();
+  answered = new Set();
+
+  constructor(store) {
+    super();
+    this.store = store;
+    store.addEventListener("signal", ({ detail }) => this.take(detail).catch(ignoreExpected));
   }
-  isAnswered(_conversation, _seq) {
-    return false;
+
+  // The last words in a conversation's calls, from those who joined first to those who joined last.
+  wordsIn(conversation) {
+    return [...this.heard.values()]
+      .filter((one) => one.conversation === conversation)
+      .sort((a, b) => a.joinedMs - b.joinedMs || (nameOf(a) < nameOf(b) ? -1 : 1));
   }
-  async decline(_conversation, _seq) {}
+
+  devicesIn(conversation, seq) {
+    return this.wordsIn(conversation).filter((one) => one.seq === seq && !one.hasLeft);
+  }
+
+  inCall(conversation, seq) {
+    return [...new Set(this.devicesIn(conversation, seq).map(({ user }) => user))];
+  }
+
+  // Whether one of the user's devices has joined or declined.
+  isAnswered(conversation, seq) {
+    return this.answered.has(keyOf(conversation, seq));
+  }
+
+  noteAnswer(conversation, seq) {
+    if (this.isAnswered(conversation, seq)) return;
+    this.answered.add(keyOf(conversation, seq));
+    if (this.answered.size > ANSWERS_KEPT) this.answered.delete([...this.answered][0]);
+    this.dispatchEvent(new Event("change"));
+  }
+
+  async decline(conversation, seq) {
+    const { store } = this;
+    const call = { conversation, seq };
+    // Another device of the user's may have accepted a moment ago.
+    const isOver = !store.at(conversation).isGroup && !this.isAnswered(conversation, seq);
+    const caller = store.at(conversation).peer;
+    this.noteAnswer(conversation, seq);
+    const tell = () =>
+      postSignal(store, call, { kind: "declined" }, { toSelf: true }).catch(ignoreExpected);
+    // The end of a call stops all ringing by itself.
+    if (isOver) return postEnd(store, call, [caller]).catch(ignoreExpected);
+    for (const afterMs of DECLINE_AGAIN_MS) setTimeout(tell, afterMs);
+    await tell();
+  }
+
+  async take(frame) {
+    const { conversation, seq, user, device, toDevice } = frame;
+    if (toDevice && toDevice !== this.store.device) return;
+    const signal = await unseal(this.store, frame);
+    const from = { conversation, seq, user, device };
+    const kind = signal?.kind;
+    if (kind === "peer" && toDevice)
+      this.dispatchEvent(new CustomEvent("peer", { detail: { ...from, signal } }));
+    if (kind === "here" || kind === "left") this.takeWord(from, signal);
+    if (user === this.store.me.id && (kind === "here" || kind === "declined"))
+      this.noteAnswer(conversation, seq);
+  }
+
+  takeWord(from, signal) {
+    const key = keyOf(from.conversation, from.seq, nameOf(from));
+    const old = this.heard.get(key);
+    if (!Number.isFinite(signal.stamp) || signal.stamp <= old?.stamp) return;
+    clearTimeout(old?.timer);
+    this.heard.set(key, {
+      ...from,
+      stamp: signal.stamp,
+      joinedMs: Number(signal.joinedMs) || 0,
+      hasLeft: signal.kind === "left",
+      reason: signal.reason,
+      isMuted: Boolean(signal.isMuted),
+      isMicrophoneLost: Boolean(signal.isMicrophoneLost),
+      hasCamera: Boolean(signal.hasCamera),
+      hasScreen: Boolean(signal.hasScreen),
+      timer: setTimeout(() => {
+        this.heard.delete(key);
+        this.dispatchEvent(new Event("change"));
+      }, SILENCE_MS),
+    });
+    this.dispatchEvent(new Event("change"));
+  }
 }
 
-const roster = new Roster();
-export const rosterOf = (_store) => roster;
+const rosters = new WeakMap();
+
+export function rosterOf(store) {
+  if (!rosters.has(store)) rosters.set(store, new Roster(store));
+  return rosters.get(store);
+}

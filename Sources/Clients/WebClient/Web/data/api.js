@@ -116,7 +116,8 @@ export class Api {
   onPartial; // It is called when a list may lack items, because a part of the cluster is down.
 
   // After a 503 nothing was done, so the call is repeated. So it is at another node if its own has
-  // failed, except for a POST, which may have been done. `options` are those of fetch, and `node`.
+  // failed, except for a POST, which may have been done. `options` are those of fetch, `node` and
+  // `deadlineMs`.
   async call(method, path, body, options) {
     const endMs = performance.now() + PATIENCE_MS;
     for (;;) {
@@ -135,8 +136,8 @@ export class Api {
     }
   }
 
-  async callOnce(method, path, body, { node, ...options } = {}) {
-    const deadline = AbortSignal.timeout(body instanceof Blob ? UPLOAD_DEADLINE_MS : DEADLINE_MS);
+  async callOnce(method, path, body, { node, deadlineMs = DEADLINE_MS, ...options } = {}) {
+    const deadline = AbortSignal.timeout(body instanceof Blob ? UPLOAD_DEADLINE_MS : deadlineMs);
     const answer = await request(method, path, body, {
       ...options,
       urlOf: (place) => here(place, node),

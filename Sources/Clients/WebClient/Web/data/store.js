@@ -6,9 +6,9 @@
 //           id, and its `kind` is empty until the server has described it.
 //   entry   One step of a conversation's log: {conversation, seq, m, atMs, from, cid?} and one of
 //           message, edit, erase, reaction, pin, membership, settings, expiry and callEnded. `m`
-//           counts the messages so far.
-//           `entryOf` turns the protocol's 64-bit strings into numbers. A message
-//           is {text?, media?, mentions?, replyTo, reactions?, revision, editedAtMs, erased?}.
+//           counts the messages so far. `entryOf` turns the protocol's 64-bit strings into
+//           numbers. A message is {text?, media?, mentions?, replyTo, reactions?, revision,
+//           editedAtMs, erased?, call?}.
 //           If it has `encrypted`, encryption/reader.js describes its `state`. An entry that is
 //           a reply in a thread has `thread` and `isHidden`; see `placed` in entry.js.
 //   item    A message in the outbox: {id, conversation, epoch, order, body, files, error?, code?,
