@@ -54,6 +54,8 @@ package struct Limits: Equatable, Sendable {
     package var failedSignInsPerNetwork = 200
     /// New accounts per network and hour.
     package let accountsPerNetwork = 1_000
+    /// Calls that ring, per caller and minute.
+    package let ringsPerMinute = 10
     /// Reports per user and hour.
     package let reportsPerHour = 20
     /// New identities per user and day: each makes everybody who writes to them answer a question.

@@ -486,5 +486,5 @@ public final class ChatClient: Sendable {
         return id
     }
 
-    private func makeID() -> ClientMessageID { ClientMessageID(hash: random.bytes(16)) }
+    func makeID() -> ClientMessageID { ClientMessageID(hash: random.bytes(16)) }
 }

@@ -59,6 +59,8 @@ public struct ChatMessage: Equatable, Sendable {
     public let thread: UInt64?
     /// It is a reply in a thread that stands in the conversation too.
     public let isAlsoInConversation: Bool
+    /// Set if it is a call, for which `text` stands.
+    public let call: ChatCall?
     /// It was encrypted from end to end.
     public let isEncrypted: Bool
     /// Empty unless the message is in an encrypted conversation and something about it is amiss.
@@ -83,6 +85,7 @@ public struct ChatMessage: Equatable, Sendable {
         replyTo = message.content.replyTo
         thread = message.content.thread?.root
         isAlsoInConversation = message.content.thread?.isAlsoInConversation ?? false
+        call = message.content.call.map(ChatCall.init)
         isEncrypted = reading.isEncrypted
         warnings = reading.warnings
         writtenMs = reading.writtenMs
@@ -222,6 +225,7 @@ public enum ChatEvent: Equatable, Sendable {
         case .message:
             guard let message = ChatMessage(reading) else { return nil }
             self = .message(message)
+        case .annotation(_, .callEnd): self = .changed(by: entry)
         case .edit(0, _), .annotation: return nil
         // The event of an edit has no place for warnings, but the message in a page has.
         case .edit where !reading.warnings.isEmpty: self = .changed(by: entry)

@@ -212,7 +212,8 @@ final class Reader: Sendable {
         case .opened(let opened):
             guard isFirst(origin, at: seq) else { return nil }
             let content = opened.content
-            var plain = MessageContent(text: content.text, mentions: content.mentions)
+            var plain = MessageContent(
+                text: content.text, mentions: content.mentions, call: outer.call)
             if let original = content.replyTo, original.seq < seq,
                 try await cid(at: original.seq, in: id, &cids) == original.cid
             {

@@ -56,7 +56,9 @@ struct PushPayload {
 
     init(_ push: Push, _ form: Form, links: any MediaLinks, summaries: Summaries) {
         let page = push.subscription.page
-        let user = #""user":"\#(push.user)""# + (push.isMention ? #","mention":true"# : "")
+        let isRing = push.ringsForMs != nil
+        let reason = isRing ? #","call":true"# : push.isMention ? #","mention":true"# : ""
+        let user = #""user":"\#(push.user)""# + reason
         guard case .message(let entry, let sender, let group, let isFromProgram) = push.content
         else {
             bytes = Self.json(
@@ -74,7 +76,7 @@ struct PushPayload {
         }
         // A notification replaces the one with the same tag.
         let thread = entry.body.thread.flatMap { $0.isAlsoInConversation ? nil : "/\($0.root)" }
-        let tag = "\(entry.conversation)\(thread ?? "")"
+        let tag = "\(entry.conversation)\(isRing ? "/ring" : thread ?? "")"
         let body = (group.isEmpty ? "" : "\(sender): ") + summaries.line(of: entry, isFromProgram)
         var title = group.isEmpty ? sender : group
         if entry.body.thread != nil { title += " › " + summaries.name(ofThread: push.root) }

@@ -135,7 +135,7 @@ package final class WebPushSender: PushSender {
                 contact: contact ?? WebAddress(subscription.page)?.origin ?? "",
                 nowMs: clock.wallMilliseconds()),
             "Content-Encoding": "aes128gcm", "Content-Type": "application/octet-stream",
-            "TTL": "\(Push.lifeMs / 1_000)", "Urgency": "high",
+            "TTL": "\(((push.ringsForMs ?? Push.lifeMs) + 999) / 1_000)", "Urgency": "high",
             "User-Agent": "Magpie/\(Release.version)",
         ]
         let body = try PushEncryption.encrypt(

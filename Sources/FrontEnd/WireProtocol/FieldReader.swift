@@ -71,7 +71,8 @@ enum FieldReader {
             text: text, replyTo: replyTo,
             mentions: try identifiers(
                 mentions, "\(field)mentions", max: limits.mentionsPerMessage),
-            media: references, encrypted: encrypted, thread: wire.link)
+            media: references, encrypted: encrypted, thread: wire.link,
+            call: wire.voiceCall.map { VoiceCall(rings: $0.rings, hasVideo: $0.video) })
     }
 
     /// The encrypted content of a send or an edit, if it has any.

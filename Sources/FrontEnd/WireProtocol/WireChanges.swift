@@ -12,6 +12,7 @@ extension WireEdit: WireChange {}
 extension WireErase: WireChange {}
 extension WireReact: WireChange {}
 extension WirePin: WireChange {}
+extension WireEndCall: WireChange {}
 
 extension WireChange {
     init(_ request: MessageRequest, _ target: EntrySequence) {
@@ -54,6 +55,9 @@ extension ClientFrameDecoder {
             }
         case .pin(let pin):
             return try pin.request("pin") { .annotate($0, .pin(isRemoved: pin.remove)) }
+        case .endCall(let frame):
+            let end = try VoiceCallEnd(frame.end, "endCall.end.")
+            return try frame.request("endCall") { .annotate($0, .callEnd(end)) }
         default: throw ServiceError.invalid("frame", "is not known")
         }
     }
@@ -104,6 +108,10 @@ extension ClientFrameEncoder {
             var wire = WirePin(request, target)
             wire.remove = isRemoved
             return .pin(wire)
+        case .annotate(let target, .callEnd(let end)):
+            var wire = WireEndCall(request, target)
+            wire.end = WireVoiceCallEnd(end)
+            return .endCall(wire)
         }
     }
 }

@@ -10,13 +10,16 @@ protocol WireContent {
     var media: [WireMedia] { get set }
     var encrypted: Data { get set }
     var link: ThreadLink? { get set }
+    var voiceCall: WireVoiceCall? { get set }
 }
 
-/// Those that can be in a thread. An edit leaves its message where it is.
+/// Those that can be in a thread or be a call. An edit changes neither.
 protocol WireThreadContent: WireContent {
     var thread: UInt64 { get set }
     var hasThread: Bool { get }
     var alsoInConversation: Bool { get set }
+    var call: WireVoiceCall { get set }
+    var hasCall: Bool { get }
 }
 
 extension WireSend: WireThreadContent {}
@@ -32,10 +35,20 @@ extension WireThreadContent {
             (thread, alsoInConversation) = (newValue.root, newValue.isAlsoInConversation)
         }
     }
+
+    var voiceCall: WireVoiceCall? {
+        get { hasCall ? call : nil }
+        set { if let newValue { call = newValue } }
+    }
 }
 
 extension WireContent {
     var link: ThreadLink? {
+        get { nil }
+        set {}
+    }
+
+    var voiceCall: WireVoiceCall? {
         get { nil }
         set {}
     }
@@ -48,6 +61,7 @@ extension WireContent {
         if let encrypted = content.encrypted { self.encrypted = Data(encrypted) }
         if let replyTo = content.replyTo { self.replyTo = replyTo }
         link = content.thread
+        voiceCall = content.call.map(WireVoiceCall.init)
         mentions = content.mentions.map(\.description)
         media = content.media.map { item in
             var wire = WireMedia()

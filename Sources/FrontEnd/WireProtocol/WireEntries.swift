@@ -57,6 +57,9 @@ extension WireWriter {
         case .annotation(let target, .pin(let isRemoved)):
             wire.pin.target = target
             wire.pin.remove = isRemoved
+        case .annotation(let target, .callEnd(let end)):
+            (wire.callEnded.target, wire.callEnded.lengthMs) = (target, end.lengthMs)
+            wire.callEnded.participants = end.participants.map(\.description)
         }
         return wire
     }
@@ -75,7 +78,7 @@ extension WireWriter {
             wire.mine = reaction.isMine
             return wire
         }
-        wire.revision = max(message.revision, message.reactedSeq)
+        wire.revision = message.shownRevision
         return wire
     }
 
@@ -112,6 +115,10 @@ extension WireViews {
             return .annotation(
                 target: reaction.target, .reaction(reaction.emoji, isRemoved: reaction.remove))
         case .pin(let pin): return .annotation(target: pin.target, .pin(isRemoved: pin.remove))
+        case .callEnded(let ended):
+            var end = WireVoiceCallEnd()
+            (end.lengthMs, end.participants) = (ended.lengthMs, ended.participants)
+            return .annotation(target: ended.target, .callEnd(try VoiceCallEnd(end, "callEnded.")))
         case .expiry(let expiry):
             return .expiry(Expiry(upTo: expiry.upTo, isOfFiles: expiry.filesOnly))
         case .membership(let membership):
@@ -169,6 +176,6 @@ extension WireViews {
             text: wire.text, replyTo: wire.hasReplyTo ? wire.replyTo : nil,
             mentions: try FieldReader.identifiers(wire.mentions, "mentions", max: .max),
             media: references, encrypted: wire.encrypted.isEmpty ? nil : [UInt8](wire.encrypted),
-            thread: wire.link)
+            thread: wire.link, call: try VoiceCall(wire.voiceCall, "call."))
     }
 }

@@ -517,6 +517,14 @@ nonisolated struct WireEntry: @unchecked Sendable {
     set {_uniqueStorage()._body = .expiry(newValue)}
   }
 
+  var callEnded: WireCallEndedEntry {
+    get {
+      if case .callEnded(let v)? = _storage._body {return v}
+      return WireCallEndedEntry()
+    }
+    set {_uniqueStorage()._body = .callEnded(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -528,6 +536,7 @@ nonisolated struct WireEntry: @unchecked Sendable {
     case settings(WireSettingsEntry)
     case pin(WirePinEntry)
     case expiry(WireExpiryEntry)
+    case callEnded(WireCallEndedEntry)
 
   }
 
@@ -591,6 +600,16 @@ nonisolated struct WireMessage: Sendable {
   /// With `thread`: the conversation shows the reply too.
   var alsoInConversation: Bool = false
 
+  /// The message is a call, for which `text` stands where calls are unknown.
+  var call: WireVoiceCall {
+    get {_call ?? WireVoiceCall()}
+    set {_call = newValue}
+  }
+  /// Returns true if `call` has been explicitly set.
+  var hasCall: Bool {self._call != nil}
+  /// Clears the value of `call`. Subsequent reads from it will return its default value.
+  mutating func clearCall() {self._call = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -598,6 +617,69 @@ nonisolated struct WireMessage: Sendable {
   fileprivate var _replyTo: UInt64? = nil
   fileprivate var _editedAtMs: UInt64? = nil
   fileprivate var _thread: UInt64? = nil
+  fileprivate var _call: WireVoiceCall? = nil
+}
+
+/// What makes a message a call. It is never encrypted.
+nonisolated struct WireVoiceCall: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The others' devices ring for 45 s from `atMs`. The server clears it where that is not allowed.
+  var rings: Bool = false
+
+  /// The caller began with the camera on.
+  var video: Bool = false
+
+  /// Only in answers, once the call has ended.
+  var end: WireVoiceCallEnd {
+    get {_end ?? WireVoiceCallEnd()}
+    set {_end = newValue}
+  }
+  /// Returns true if `end` has been explicitly set.
+  var hasEnd: Bool {self._end != nil}
+  /// Clears the value of `end`. Subsequent reads from it will return its default value.
+  mutating func clearEnd() {self._end = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _end: WireVoiceCallEnd? = nil
+}
+
+/// How a call went, in the words of the member who ended it.
+nonisolated struct WireVoiceCallEnd: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var lengthMs: UInt64 = 0
+
+  /// The ids of up to 100 members who were in it at some time.
+  var participants: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// An earlier call has ended. Only `target` remains once the call is erased.
+nonisolated struct WireCallEndedEntry: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var target: UInt64 = 0
+
+  var lengthMs: UInt64 = 0
+
+  var participants: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 /// An emoji on a message.
@@ -2505,6 +2587,14 @@ nonisolated struct WireClientFrame: Sendable {
     set {body = .pin(newValue)}
   }
 
+  var endCall: WireEndCall {
+    get {
+      if case .endCall(let v)? = body {return v}
+      return WireEndCall()
+    }
+    set {body = .endCall(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -2522,6 +2612,7 @@ nonisolated struct WireClientFrame: Sendable {
     case activity(WireActivity)
     case ping(WirePing)
     case pin(WirePin)
+    case endCall(WireEndCall)
 
   }
 
@@ -2694,6 +2785,16 @@ nonisolated struct WireSend: Sendable {
   /// With `thread`: the conversation shows the reply too.
   var alsoInConversation: Bool = false
 
+  /// Makes it a call, which has no files and is no reply.
+  var call: WireVoiceCall {
+    get {_call ?? WireVoiceCall()}
+    set {_call = newValue}
+  }
+  /// Returns true if `call` has been explicitly set.
+  var hasCall: Bool {self._call != nil}
+  /// Clears the value of `call`. Subsequent reads from it will return its default value.
+  mutating func clearCall() {self._call = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_To: Equatable, Sendable {
@@ -2706,6 +2807,7 @@ nonisolated struct WireSend: Sendable {
 
   fileprivate var _replyTo: UInt64? = nil
   fileprivate var _thread: UInt64? = nil
+  fileprivate var _call: WireVoiceCall? = nil
 }
 
 nonisolated struct WireEdit: Sendable {
@@ -2798,6 +2900,33 @@ nonisolated struct WirePin: Sendable {
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+}
+
+nonisolated struct WireEndCall: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var conversation: String = String()
+
+  var target: UInt64 = 0
+
+  var cid: String = String()
+
+  var end: WireVoiceCallEnd {
+    get {_end ?? WireVoiceCallEnd()}
+    set {_end = newValue}
+  }
+  /// Returns true if `end` has been explicitly set.
+  var hasEnd: Bool {self._end != nil}
+  /// Clears the value of `end`. Subsequent reads from it will return its default value.
+  mutating func clearEnd() {self._end = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _end: WireVoiceCallEnd? = nil
 }
 
 nonisolated struct WireMarkRequests: Sendable {
@@ -5599,7 +5728,7 @@ nonisolated extension WireFriendState.Value: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Entry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{1}reaction\0\u{1}membership\0\u{1}settings\0\u{1}pin\0\u{1}expiry\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{1}reaction\0\u{1}membership\0\u{1}settings\0\u{1}pin\0\u{1}expiry\0\u{3}call_ended\0")
 
   fileprivate class _StorageClass {
     var _conversation: String = String()
@@ -5754,6 +5883,19 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
             _storage._body = .expiry(v)
           }
         }()
+        case 15: try {
+          var v: WireCallEndedEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .callEnded(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .callEnded(v)
+          }
+        }()
         default: break
         }
       }
@@ -5817,6 +5959,10 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         guard case .expiry(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
       }()
+      case .callEnded?: try {
+        guard case .callEnded(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      }()
       case nil: break
       }
     }
@@ -5846,7 +5992,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Message"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{3}edited_at_ms\0\u{1}erased\0\u{1}reactions\0\u{1}revision\0\u{3}reply_to_user\0\u{1}thread\0\u{3}also_in_conversation\0\u{b}sealed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{3}edited_at_ms\0\u{1}erased\0\u{1}reactions\0\u{1}revision\0\u{3}reply_to_user\0\u{1}thread\0\u{3}also_in_conversation\0\u{1}call\0\u{b}sealed\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5866,6 +6012,7 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 10: try { try decoder.decodeSingularStringField(value: &self.replyToUser) }()
       case 11: try { try decoder.decodeSingularUInt64Field(value: &self._thread) }()
       case 12: try { try decoder.decodeSingularBoolField(value: &self.alsoInConversation) }()
+      case 13: try { try decoder.decodeSingularMessageField(value: &self._call) }()
       default: break
       }
     }
@@ -5912,6 +6059,9 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.alsoInConversation != false {
       try visitor.visitSingularBoolField(value: self.alsoInConversation, fieldNumber: 12)
     }
+    try { if let v = self._call {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5928,6 +6078,126 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.encrypted != rhs.encrypted {return false}
     if lhs._thread != rhs._thread {return false}
     if lhs.alsoInConversation != rhs.alsoInConversation {return false}
+    if lhs._call != rhs._call {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireVoiceCall: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".VoiceCall"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rings\0\u{1}video\0\u{1}end\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.rings) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.video) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._end) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.rings != false {
+      try visitor.visitSingularBoolField(value: self.rings, fieldNumber: 1)
+    }
+    if self.video != false {
+      try visitor.visitSingularBoolField(value: self.video, fieldNumber: 2)
+    }
+    try { if let v = self._end {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireVoiceCall, rhs: WireVoiceCall) -> Bool {
+    if lhs.rings != rhs.rings {return false}
+    if lhs.video != rhs.video {return false}
+    if lhs._end != rhs._end {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireVoiceCallEnd: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".VoiceCallEnd"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}length_ms\0\u{1}participants\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.lengthMs) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.participants) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.lengthMs != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lengthMs, fieldNumber: 1)
+    }
+    if !self.participants.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.participants, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireVoiceCallEnd, rhs: WireVoiceCallEnd) -> Bool {
+    if lhs.lengthMs != rhs.lengthMs {return false}
+    if lhs.participants != rhs.participants {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireCallEndedEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".CallEndedEntry"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{3}length_ms\0\u{1}participants\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.lengthMs) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.participants) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 1)
+    }
+    if self.lengthMs != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lengthMs, fieldNumber: 2)
+    }
+    if !self.participants.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.participants, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireCallEndedEntry, rhs: WireCallEndedEntry) -> Bool {
+    if lhs.target != rhs.target {return false}
+    if lhs.lengthMs != rhs.lengthMs {return false}
+    if lhs.participants != rhs.participants {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8303,7 +8573,7 @@ nonisolated extension WireLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ClientFrame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}auth\0\u{1}send\0\u{1}edit\0\u{1}erase\0\u{1}react\0\u{1}mark\0\u{1}typing\0\u{1}pull\0\u{1}search\0\u{1}watch\0\u{1}unwatch\0\u{1}activity\0\u{1}ping\0\u{1}pin\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}auth\0\u{1}send\0\u{1}edit\0\u{1}erase\0\u{1}react\0\u{1}mark\0\u{1}typing\0\u{1}pull\0\u{1}search\0\u{1}watch\0\u{1}unwatch\0\u{1}activity\0\u{1}ping\0\u{1}pin\0\u{3}end_call\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8494,6 +8764,19 @@ nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .pin(v)
         }
       }()
+      case 16: try {
+        var v: WireEndCall?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .endCall(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .endCall(v)
+        }
+      }()
       default: break
       }
     }
@@ -8563,6 +8846,10 @@ nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
     case .pin?: try {
       guard case .pin(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+    }()
+    case .endCall?: try {
+      guard case .endCall(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
     }()
     case nil: break
     }
@@ -8724,7 +9011,7 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Send"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}user\0\u{1}cid\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{1}thread\0\u{3}also_in_conversation\0\u{b}sealed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}user\0\u{1}cid\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{1}thread\0\u{3}also_in_conversation\0\u{1}call\0\u{b}sealed\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8756,6 +9043,7 @@ nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 8: try { try decoder.decodeSingularBytesField(value: &self.encrypted) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self._thread) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.alsoInConversation) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._call) }()
       default: break
       }
     }
@@ -8801,6 +9089,9 @@ nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if self.alsoInConversation != false {
       try visitor.visitSingularBoolField(value: self.alsoInConversation, fieldNumber: 10)
     }
+    try { if let v = self._call {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8814,6 +9105,7 @@ nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.encrypted != rhs.encrypted {return false}
     if lhs._thread != rhs._thread {return false}
     if lhs.alsoInConversation != rhs.alsoInConversation {return false}
+    if lhs._call != rhs._call {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9023,6 +9315,55 @@ nonisolated extension WirePin: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
     if lhs.target != rhs.target {return false}
     if lhs.cid != rhs.cid {return false}
     if lhs.remove != rhs.remove {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireEndCall: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".EndCall"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}target\0\u{1}cid\0\u{1}end\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.cid) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._end) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 1)
+    }
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 2)
+    }
+    if !self.cid.isEmpty {
+      try visitor.visitSingularStringField(value: self.cid, fieldNumber: 3)
+    }
+    try { if let v = self._end {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireEndCall, rhs: WireEndCall) -> Bool {
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.cid != rhs.cid {return false}
+    if lhs._end != rhs._end {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -14,6 +14,9 @@ package enum WireSchema: String, Sendable {
     case friendState = "FriendState"
     case entry = "Entry"
     case message = "Message"
+    case voiceCall = "VoiceCall"
+    case voiceCallEnd = "VoiceCallEnd"
+    case callEndedEntry = "CallEndedEntry"
     case reaction = "Reaction"
     case editEntry = "EditEntry"
     case eraseEntry = "EraseEntry"
@@ -60,6 +63,7 @@ package enum WireSchema: String, Sendable {
     case erase = "Erase"
     case react = "React"
     case pin = "Pin"
+    case endCall = "EndCall"
     case markRequests = "MarkRequests"
     case markRequest = "MarkRequest"
     case typingRequest = "TypingRequest"
@@ -187,7 +191,8 @@ package enum WireSchema: String, Sendable {
             "membership":{"$ref":"#/components/schemas/MembershipEntry"},\#
             "settings":{"$ref":"#/components/schemas/SettingsEntry"},\#
             "pin":{"$ref":"#/components/schemas/PinEntry"},\#
-            "expiry":{"$ref":"#/components/schemas/ExpiryEntry"}\#
+            "expiry":{"$ref":"#/components/schemas/ExpiryEntry"},\#
+            "callEnded":{"$ref":"#/components/schemas/CallEndedEntry"}\#
             }}
             """#
         case .message:
@@ -204,7 +209,31 @@ package enum WireSchema: String, Sendable {
             "replyToUser":{"type":"string","description":"The sender of the message that `replyTo` names. Imported replies and old ones lack it."},\#
             "encrypted":{"type":"string","contentEncoding":"base64","description":"With it, `text` is only a lock for clients that do not know the field."},\#
             "thread":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"The seq of the first message of the thread in which this is a reply. An erasure leaves it."},\#
-            "alsoInConversation":{"type":"boolean","description":"With `thread`: the conversation shows the reply too."}\#
+            "alsoInConversation":{"type":"boolean","description":"With `thread`: the conversation shows the reply too."},\#
+            "call":{"$ref":"#/components/schemas/VoiceCall","description":"The message is a call, for which `text` stands where calls are unknown."}\#
+            }}
+            """#
+        case .voiceCall:
+            #"""
+            {"type":"object","description":"What makes a message a call. It is never encrypted.","properties":{\#
+            "rings":{"type":"boolean","description":"The others' devices ring for 45 s from `atMs`. The server clears it where that is not allowed."},\#
+            "video":{"type":"boolean","description":"The caller began with the camera on."},\#
+            "end":{"$ref":"#/components/schemas/VoiceCallEnd","description":"Only in answers, once the call has ended."}\#
+            }}
+            """#
+        case .voiceCallEnd:
+            #"""
+            {"type":"object","description":"How a call went, in the words of the member who ended it.","properties":{\#
+            "lengthMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "participants":{"type":"array","items":{"type":"string"},"description":"The ids of up to 100 members who were in it at some time."}\#
+            }}
+            """#
+        case .callEndedEntry:
+            #"""
+            {"type":"object","description":"An earlier call has ended. Only `target` remains once the call is erased.","properties":{\#
+            "target":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "lengthMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "participants":{"type":"array","items":{"type":"string"}}\#
             }}
             """#
         case .reaction:
@@ -624,7 +653,8 @@ package enum WireSchema: String, Sendable {
             "unwatch":{"$ref":"#/components/schemas/Watch"},\#
             "activity":{"$ref":"#/components/schemas/Activity"},\#
             "ping":{"$ref":"#/components/schemas/Ping"},\#
-            "pin":{"$ref":"#/components/schemas/Pin"}\#
+            "pin":{"$ref":"#/components/schemas/Pin"},\#
+            "endCall":{"$ref":"#/components/schemas/EndCall"}\#
             }}
             """#
         case .frameID:
@@ -662,7 +692,8 @@ package enum WireSchema: String, Sendable {
             "media":{"type":"array","items":{"$ref":"#/components/schemas/Media"}},\#
             "encrypted":{"type":"string","contentEncoding":"base64","description":"Instead of `text` and `reply_to`, in an encrypted conversation."},\#
             "thread":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Makes it a reply in the thread that this seq begins or belongs to."},\#
-            "alsoInConversation":{"type":"boolean","description":"With `thread`: the conversation shows the reply too."}\#
+            "alsoInConversation":{"type":"boolean","description":"With `thread`: the conversation shows the reply too."},\#
+            "call":{"$ref":"#/components/schemas/VoiceCall","description":"Makes it a call, which has no files and is no reply."}\#
             }}
             """#
         case .edit:
@@ -704,6 +735,15 @@ package enum WireSchema: String, Sendable {
             "target":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
             "cid":{"type":"string"},\#
             "remove":{"type":"boolean"}\#
+            }}
+            """#
+        case .endCall:
+            #"""
+            {"type":"object","properties":{\#
+            "conversation":{"type":"string"},\#
+            "target":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "cid":{"type":"string"},\#
+            "end":{"$ref":"#/components/schemas/VoiceCallEnd"}\#
             }}
             """#
         case .markRequests:

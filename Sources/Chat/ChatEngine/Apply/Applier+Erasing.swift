@@ -55,7 +55,7 @@ extension Applier {
         return true
     }
 
-    private func replace(_ stored: StoredEntry, by message: Message) {
+    func replace(_ stored: StoredEntry, by message: Message) {
         var entry = stored.entry
         entry.body = .message(message)
         rows.put(
@@ -85,6 +85,7 @@ extension Applier {
             rows.put(.conversations, KeySchema.erased(conversation, target), entry.from)
         }
         try eraseReactions(to: entry)
+        try VoiceCallRules(self).eraseEnd(of: entry, message)
         let pin = KeySchema.pin(conversation, target)
         if try rows.get(.conversations, pin) != nil { rows.delete(.conversations, pin) }
         if isHistory { rows.delete(.conversations, history) }

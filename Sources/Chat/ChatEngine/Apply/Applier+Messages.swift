@@ -77,6 +77,9 @@ extension Applier {
                 try link(&message, in: conversation, member.stretches(upTo: head.seq))
             }
         }
+        if !isOnlyText, let call = content.call {
+            message.content.call = try VoiceCallRules(self).begin(call, by: user, member, hot, head)
+        }
         if !member.hasTakenPart {
             RelationRules(self).takePart(user, member, in: conversation, head)
         }
@@ -268,7 +271,7 @@ extension Applier {
         if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
             throw refusal
         }
-        var reactedTo: Entry?
+        var (annotation, reactedTo): (Annotation, Entry?) = (annotation, nil)
         switch annotation {
         case .reaction(let emoji, let isRemoved):
             reactedTo = try targetMessage(conversation, target, head, member).0.entry
@@ -279,6 +282,10 @@ extension Applier {
             guard try pin(conversation, target, isRemoved: isRemoved, head, member) else {
                 return nil
             }
+        case .callEnd(let asked):
+            guard let end = try VoiceCallRules(self).end(conversation, target, asked, head, member)
+            else { return nil }
+            annotation = .callEnd(end)
         }
         let entry = append(
             .annotation(target: target, annotation), from: author.user, cid: author.cid,
@@ -381,6 +388,9 @@ extension Applier {
             throw ServiceError(.tooLarge, field: "text", "more than \(limits.textBytes) bytes")
         }
         if content.isOnlyText { return }
+        if content.isCall, content.hasMedia || content.isInThread || content.replyTo != nil {
+            throw ServiceError.invalid("call", "has no files and is no reply")
+        }
         if content.mentions.count > limits.mentionsPerMessage {
             throw ServiceError.invalid("mentions", "more than \(limits.mentionsPerMessage)")
         }
@@ -411,10 +421,11 @@ extension Applier {
 }
 
 extension MessageContent {
-    /// An edit changes neither the files of a message nor what it answers.
+    /// An edit changes neither the files of a message, nor what it answers, nor its call.
     func edited(to content: MessageContent) -> MessageContent {
         var edited = content
         (edited.replyTo, edited.media, edited.thread) = (replyTo, media, thread)
+        edited.call = call
         return edited
     }
 }

@@ -57,7 +57,10 @@ struct ImportRules: Rules {
         }
         guard try rows.deletion(conversation, head) == nil else { return }
         guard head.keyEpoch == nil else { throw ServiceError.onlyEncrypted }
-        for message in messages { try applier.check(message.content, answering: nil) }
+        for message in messages {
+            try applier.check(message.content, answering: nil)
+            if message.content.isCall { throw ServiceError.invalid("call", "is not imported") }
+        }
         let (first, told, nowMs) = (head.seq + 1, applier.events.count, stampMs)
         let audience = try applier.audience(conversation)
         let newcomers =

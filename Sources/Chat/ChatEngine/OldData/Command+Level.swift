@@ -6,10 +6,13 @@ import ChatModel
 extension MessageChange {
     var level: UInt8 {
         switch self {
+        case .send(let content) where content.isOnlyText: 1
+        case .send(let content) where content.isCall: 5
         case .send(let content) where content.isInThread: 4
         case .send(let content), .edit(_, let content): content.isEncrypted ? 3 : 1
         case .erase: 1
         case .annotate(_, .reaction), .annotate(_, .pin): 2
+        case .annotate(_, .callEnd): 5
         }
     }
 }

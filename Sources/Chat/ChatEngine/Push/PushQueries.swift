@@ -21,6 +21,8 @@ private enum Claim: Comparable {
     case followed
     /// It names or answers them.
     case mention
+    /// It is a call that rings.
+    case ring
 }
 
 /// Who is pushed, and what.
@@ -83,9 +85,11 @@ package struct PushQueries<View: RowView>: FeatureQueries {
     /// Chatter is left out if the conversation is muted, or if it is a group and the device wants
     /// only mentions. The user must have neither written nor read the message, and must not block
     /// its sender. They must not be quiet, nor have been when it came, so none is pushed later.
+    ///
+    /// - Parameter isRing: asks for a call that still rings. Other pushes leave such calls out.
     package func push(
         of conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>, to user: UserID,
-        _ device: DeviceID, _ names: Names, nowMs: Milliseconds
+        _ device: DeviceID, _ names: Names, isRing: Bool = false, nowMs: Milliseconds
     ) throws -> Push? {
         guard let subscription = try subscription(user, device, nowMs: nowMs),
             let (head, member) = try chat.place(of: user, in: conversation), member.left == nil
@@ -94,14 +98,16 @@ package struct PushQueries<View: RowView>: FeatureQueries {
         let first = max(seqs.lowerBound, marks.threadsRead &+ 1)
         guard first <= seqs.upperBound else { return nil }
         let isMuted = try chat.ownSettings(of: user, in: conversation)?.mutedUntilMs ?? 0 > nowMs
+        if isRing, isMuted { return nil }
         let needsMention = isMuted || (subscription.wantsOnlyMentions && head.kind == .group)
-        let sinceMs = nowMs - min(nowMs, Push.lifeMs)
+        let sinceMs = nowMs - min(nowMs, isRing ? VoiceCall.ringMs : Push.lifeMs)
         let unread = Unread(of: user, in: conversation, head, marks, view)
         var found: (entry: Entry, claim: Claim)?
         let availability = try chat.relations.availability(of: user)
         var isHeard: [UserID: Bool] = [user: false]
         try visitNews(of: conversation, head, first...seqs.upperBound, sinceMs: sinceMs) { news in
             guard let (entry, claim) = try message(in: news, for: user, head, unread),
+                (claim == .ring) == isRing,
                 claim > .chatter || !needsMention, found.map({ claim > $0.claim }) ?? true,
                 claim != .reaction || !subscription.wantsNoReactions,
                 try unread.isAhead(entry.seq, in: entry.body.thread)
@@ -126,6 +132,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
                 entry, sender: sender ?? "", group: head.title, isFromProgram: author?.isBot == true
             ))
         push.isMention = claim == .mention
+        if isRing { push.ringsForMs = min(entry.atMs - sinceMs, VoiceCall.ringMs) }
         if claim == .reaction { push.reactedTo = try reactedMessage(entry) }
         if let root = try chat.root(of: entry, asker: user),
             try root.from == user
@@ -158,6 +165,7 @@ package struct PushQueries<View: RowView>: FeatureQueries {
         let conversation = entry.conversation
         switch entry.body {
         case .message(let message):
+            if entry.isRing { return entry.isOpenCall ? (entry, .ring) : nil }
             if message.replyToUser == user || message.content.mentions.contains(user) {
                 return (entry, .mention)
             }

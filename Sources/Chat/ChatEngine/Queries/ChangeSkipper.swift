@@ -93,11 +93,11 @@ struct ChangeSkipper<View: RowView> {
 }
 
 extension Entry {
-    /// An edit, an erasure, a reaction or an expiry. The expiry that a user has caused is the
-    /// deletion of the conversation, which is a notice.
+    /// An edit, an erasure, a reaction, the end of a call or an expiry. The expiry that a user has
+    /// caused is the deletion of the conversation, which is a notice.
     var isChange: Bool {
         switch body {
-        case .edit, .erase, .annotation(_, .reaction): true
+        case .edit, .erase, .annotation(_, .reaction), .annotation(_, .callEnd): true
         case .expiry: from == .server
         case .message, .membership, .settings, .groupProfile, .retention, .encryption,
             .annotation(_, .pin):

@@ -44,7 +44,7 @@ package struct Sight: Equatable, Sendable {
     /// seqs have no holes, but says nothing. A message that was changed after they left is not
     /// kept as it was, so for them it is erased until they return.
     func shown(_ entry: Entry) -> Entry {
-        guard case .message(let message) = entry.body else {
+        guard case .message(var message) = entry.body else {
             let isHidden = entry.body.target.map { !stretches.contains($0) } ?? false
             return isHidden ? entry.withoutContent : entry
         }
@@ -52,6 +52,9 @@ package struct Sight: Equatable, Sendable {
         if !sees(message) {
             entry.body = .message(
                 Message(content: message.content.erased, isErased: true, revision: entry.seq))
+        } else if hasLeft, let call = message.content.call, call.endSeq > last {
+            message.content.call = VoiceCall(rings: call.rings, hasVideo: call.hasVideo)
+            entry.body = .message(message)
         }
         return entry
     }

@@ -106,6 +106,7 @@ package struct Entry: Equatable, Sendable {
                 + message.reactions.count * (48 + Reaction.bytesMax)
         case .edit(_, let content): 320 + content.estimatedBytes
         case .settings(let title, _): 320 + (title?.utf8.count ?? 0)
+        case .annotation(_, .callEnd(let end)): 320 + end.participants.count * 40
         case .groupProfile(let change): 480 + (change.description?.utf8.count ?? 0)
         default: 320
         }
@@ -188,6 +189,11 @@ package struct Message: Equatable, Sendable {
     /// The sender of the message that it answers. Replies from before level 3, imported ones and
     /// those that answer only the root of their thread lack it.
     package var replyToUser: UserID?
+
+    /// The seq of the last entry whose effect it shows, so that clients apply none twice.
+    package var shownRevision: EntrySequence {
+        max(revision, reactedSeq, content.call?.endSeq ?? 0)
+    }
 
     /// A message with all its parts.
     package init(

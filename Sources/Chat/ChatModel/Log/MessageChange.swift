@@ -86,6 +86,7 @@ extension MessageChange {
             writer.write(id: item.blob)
             writer.write(text: item.name)
         }
+        content.call?.write(to: &writer)
         guard let thread = content.thread else { return }
         writer.write(varint: thread.root)
         writer.write(flag: thread.isAlsoInConversation)
@@ -109,10 +110,13 @@ package enum Annotation: Equatable, Portable {
     case reaction(String, isRemoved: Bool)
     /// For all members, whoever set it.
     case pin(isRemoved: Bool)
+    /// The end of a call, of which only the first counts.
+    case callEnd(VoiceCallEnd)
 
     package var isRemoved: Bool {
         switch self {
         case .reaction(_, let isRemoved), .pin(let isRemoved): isRemoved
+        case .callEnd: false
         }
     }
 
@@ -120,6 +124,7 @@ package enum Annotation: Equatable, Portable {
         switch try reader.readByte() {
         case 1: self = try reader.read(Self.reaction)
         case 2: self = try reader.read(Self.pin)
+        case 3: self = .callEnd(try VoiceCallEnd(from: &reader))
         default: throw reader.unknown("annotation kind")
         }
     }
@@ -128,6 +133,7 @@ package enum Annotation: Equatable, Portable {
         switch self {
         case .reaction(let emoji, let isRemoved): writer.write(kind: 1, emoji, isRemoved)
         case .pin(let isRemoved): writer.write(kind: 2, isRemoved)
+        case .callEnd(let end): writer.write(kind: 3, end)
         }
     }
 }

@@ -68,4 +68,7 @@ package struct VoiceCallEnd: Equatable, Portable {
 extension Entry {
     /// Whether it is a call that is neither ended nor erased.
     package var isOpenCall: Bool { liveContent?.call.map { $0.end == nil } ?? false }
+
+    /// Whether it is a call that rang when it began, and is not erased.
+    package var isRing: Bool { liveContent?.call?.rings == true }
 }

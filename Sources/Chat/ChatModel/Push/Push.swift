@@ -22,6 +22,8 @@ package struct Push: Equatable, Sendable {
     package var reactedTo: Entry?
     /// For a reply, the root of its thread, if the user may see it.
     package var root: Entry?
+    /// If the message is a call that rings, how much longer it does.
+    package var ringsForMs: Milliseconds?
 
     package init(user: UserID, subscription: PushSubscription, content: Content) {
         self.user = user

@@ -1,8 +1,8 @@
 package import ChatModel
 internal import FoundationEssentials
 
-/// Changes to messages and marks: what the frames `send`, `edit`, `erase`, `react`, `pin` and
-/// `mark` do on a WebSocket.
+/// Changes to messages and marks: what the frames `send`, `edit`, `erase`, `react`, `pin`,
+/// `endCall` and `mark` do on a WebSocket.
 ///
 /// A change happens once under the `cid` of its body, or else under its `Idempotency-Key`. Without
 /// either it gets a new id, so a repeat is another change.
@@ -27,6 +27,16 @@ package enum MessageCalls {
     package static let removeReaction = reaction(.delete, id: "removeReaction")
     package static let pinMessage = pin(.put, id: "pinMessage", or: [.gone])
     package static let unpinMessage = pin(.delete, id: "unpinMessage", or: [])
+
+    package static let endCall = Endpoint<MessageRequest, Void>(
+        .post, "/v1/conversations/:conversation/messages/:seq/call/end", .user, id: "endCall",
+        takes: RequestCodec.all(entry, InBody.message(WireVoiceCallEnd.self)).map {
+            given, request in
+            let ((conversation, seq), wire) = given
+            return MessageRequest(
+                .conversation(conversation), cid: request.newMessageID(),
+                .annotate(seq, .callEnd(try VoiceCallEnd(wire, ""))))
+        }, gives: .noContent, or: [.gone], note: "Only the first end of a call counts.")
 
     package static let setMarks = Endpoint<MarkRequest, Void>(
         .put, "/v1/conversations/:conversation/marks", .user, id: "setMarks",

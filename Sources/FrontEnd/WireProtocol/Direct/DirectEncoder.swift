@@ -12,7 +12,8 @@ enum DirectEncoder<Fields: FieldWriter> {
         case .mark(let conversation, let mark):
             write(WireField(8, "mark"), id: id, &out) { put(mark, in: conversation, &$0) }
         case .entry(let entry):
-            guard case .message(let message) = entry.body, !message.content.hasMedia,
+            guard case .message(let message) = entry.body,
+                message.content.isOnlyText || !(message.content.hasMedia || message.content.isCall),
                 message.reactions.isEmpty
             else { return false }
             write(WireField(6, "entry"), id: id, &out) { put(entry, message, &$0) }

@@ -9,6 +9,7 @@ package final class Quotas: Sendable {
     private let messages: RateLimiter<UserID>
     /// How often a user is shown typing.
     private let typing: RateLimiter<UserID>
+    private let rings: RateLimiter<UserID>
     private let reports: RateLimiter<UserID>
     private let testPushes: RateLimiter<UserID>
     private let webhooks: RateLimiter<UserID>
@@ -34,6 +35,7 @@ package final class Quotas: Sendable {
         }
         messages = limiter(limits.sendsPerWindow, limits.sendWindowMs)
         typing = limiter(limits.typingsPerWindow, limits.sendWindowMs)
+        rings = limiter(limits.ringsPerMinute, 60_000)
         reports = limiter(limits.reportsPerHour, 3_600_000, isScaled: false)
         testPushes = limiter(PushLimits.testsPerMinute, 60_000)
         webhooks = limiter(limits.webhookBurst, limits.webhookWindowMs)
@@ -50,6 +52,11 @@ package final class Quotas: Sendable {
     /// Counts a message of a user, or returns the refusal if they have sent too many.
     package func messageRefusal(_ user: UserID) -> ServiceError? {
         refusal(messages, user, "too many messages; slow down")
+    }
+
+    /// Counts a call that is to ring, or returns the refusal.
+    package func ringRefusal(_ user: UserID) -> ServiceError? {
+        refusal(rings, user, "too many calls; wait a little")
     }
 
     /// Counts a report to the operators, or returns the refusal.
@@ -98,6 +105,7 @@ package final class Quotas: Sendable {
             ("passwords", signIns.passwordRefusals), ("reports", reports.refusals),
             ("test_pushes", testPushes.refusals), ("webhooks", webhooks.refusals),
             ("new_webhooks", newWebhooks.refusals), ("bot_sockets", botSockets.refusals),
+            ("rings", rings.refusals),
         ]
     }
 }

@@ -13,12 +13,19 @@ extension ChangeRequest {
         }
     }
 
-    /// True if it sends a message without files or encryption to a conversation that has a name.
+    /// True if it sends a message without files, encryption or a call to a conversation that has
+    /// a name.
     var isTextInConversation: Bool {
         guard case .message(let message) = self, case .conversation = message.target,
             case .send(let content) = message.change
         else { return false }
-        return !content.hasMedia && !content.isEncrypted
+        return content.isOnlyText || !(content.hasMedia || content.isEncrypted || content.isCall)
+    }
+
+    /// The call that the change begins, if any.
+    var call: VoiceCall? {
+        guard case .message(let message) = self else { return nil }
+        return message.change.content?.call
     }
 
     /// True if the change has encrypted content.

@@ -21,6 +21,7 @@ package struct ChangeRoutes: Feature {
         routes.table.on(MessageCalls.editMessage, send)
         for endpoint in [
             MessageCalls.eraseMessage, MessageCalls.pinMessage, MessageCalls.unpinMessage,
+            MessageCalls.endCall,
         ] {
             routes.table.on(endpoint) { submit(.message($0.input), by: $0.identity, $1) }
         }

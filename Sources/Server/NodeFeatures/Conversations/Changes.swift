@@ -44,7 +44,9 @@ package final class Changes: ChangePort {
         // Each question to a request copies it, and most are text that passes all but the rate.
         let isText = request.isTextInConversation
         let rateRefusal = isText || request.countsAsMessage ? quotas.messageRefusal(user) : nil
-        if let refusal = rateRefusal ?? (isText ? nil : request.nameRefusal) {
+        if let refusal = rateRefusal
+            ?? (isText ? nil : request.nameRefusal ?? callRefusal(request, user))
+        {
             return answerIfDuplicate(request, user, orRefuse: refusal, answer)
         }
         let isUsersOnly = !queues.isUnderWay(user)
@@ -60,6 +62,10 @@ package final class Changes: ChangePort {
 
     /// Refuses the changes that wait for the throttle.
     package func stop() { throttle.stop() }
+
+    private func callRefusal(_ request: ChangeRequest, _ user: UserID) -> ServiceError? {
+        request.call?.rings == true ? quotas.ringRefusal(user) : nil
+    }
 
     /// Puts a change behind its user's earlier ones; false when too much waits.
     private func enqueue(

@@ -18,10 +18,14 @@ struct Burst: Equatable, Sendable {
     var extendedMs: Milliseconds
     /// Who heard of the last message, if they are few. Nobody else can have it to read.
     var members: [UserID]?
+    /// It is one call that rings, which waits for nothing and takes no other message.
+    var isRing = false
 
     static let membersMax: Int = 16
 
-    func isDue(_ nowMs: Milliseconds) -> Bool { nowMs >= extendedMs + PushLimits.readingMs }
+    func isDue(_ nowMs: Milliseconds) -> Bool {
+        isRing || nowMs >= extendedMs + PushLimits.readingMs
+    }
 }
 
 /// Where the messages behind each shard's push cursor stand. Every node keeps it, so that the next
@@ -31,7 +35,7 @@ struct Burst: Equatable, Sendable {
 /// leadership. Its leader then sweeps the rows for them.
 package final class PushBacklog: Sendable {
     private struct Shard {
-        /// The newest burst of each conversation.
+        /// The newest burst of each conversation that is no ring.
         var newest: [ConversationID: Burst] = [:]
         var older: [Burst] = []
         var applied: LogIndex
@@ -42,6 +46,13 @@ package final class PushBacklog: Sendable {
         var end: PushCursor?
 
         var count: Int { newest.count + older.count }
+
+        mutating func add(_ burst: Burst) {
+            if burst.isRing { return older.append(burst) }
+            if let full = newest.updateValue(burst, forKey: burst.conversation) {
+                older.append(full)
+            }
+        }
 
         mutating func remove(where isRemoved: (Burst) -> Bool) -> [Burst] {
             let removed = older.filter(isRemoved) + newest.values.filter(isRemoved)
@@ -111,7 +122,10 @@ package final class PushBacklog: Sendable {
         let conversation = entry.conversation
         let members = audience.members.count <= Burst.membersMax ? audience.members : nil
         shard.end = PushCursor(index: index + 1, ms: entry.atMs &+ 1)
-        if var burst = shard.newest[conversation], nowMs < burst.openedMs + PushLimits.burstMs {
+        let isRing = entry.isRing
+        if !isRing, var burst = shard.newest[conversation],
+            nowMs < burst.openedMs + PushLimits.burstMs
+        {
             burst.seqs = burst.seqs.covering(entry.seq...entry.seq)
             (burst.lastIndex, burst.extendedMs, burst.members) = (index, nowMs, members)
             shard.newest[conversation] = burst
@@ -119,10 +133,8 @@ package final class PushBacklog: Sendable {
             let burst = Burst(
                 conversation: conversation, seqs: entry.seq...entry.seq,
                 start: PushCursor(index: index, ms: entry.atMs), lastIndex: index, openedMs: nowMs,
-                extendedMs: nowMs, members: members)
-            if let full = shard.newest.updateValue(burst, forKey: conversation) {
-                shard.older.append(full)
-            }
+                extendedMs: nowMs, members: members, isRing: isRing)
+            shard.add(burst)
         } else {
             shard.gapUpTo = index
         }
@@ -136,11 +148,7 @@ package final class PushBacklog: Sendable {
         }
         change(split.child) { child in
             child = Shard(applied: index, gapUpTo: index, end: end)
-            for burst in bursts {
-                if let older = child.newest.updateValue(burst, forKey: burst.conversation) {
-                    child.older.append(older)
-                }
-            }
+            for burst in bursts { child.add(burst) }
         }
     }
 

@@ -13,6 +13,8 @@ struct PushQueue {
         let conversation: ConversationID
         let user: UserID
         let device: DeviceID
+        /// The call that rings, which has a notification of its own.
+        var ring: EntrySequence?
     }
 
     /// Entries that a target has not been pushed.
@@ -71,7 +73,9 @@ struct PushQueue {
     mutating func add(
         _ burst: Burst, of shard: GroupID, to user: UserID, _ device: DeviceID, at service: String
     ) {
-        let target = Target(conversation: burst.conversation, user: user, device: device)
+        let target = Target(
+            conversation: burst.conversation, user: user, device: device,
+            ring: burst.isRing ? burst.seqs.lowerBound : nil)
         let debt = Debt(seqs: burst.seqs, start: burst.start)
         if let delivery = deliveries[target] {
             deliveries[target]?.owed = debt.adding(delivery.owed)
@@ -81,7 +85,7 @@ struct PushQueue {
         deliveries[target] = Delivery(shard: shard, service: service, owed: debt)
         change(service) {
             $0.count += 1
-            $0.line.append(target)
+            $0.line.insert(target, at: burst.isRing ? $0.line.startIndex : $0.line.endIndex)
         }
     }
 

@@ -211,7 +211,8 @@ final class PushWorker: @unchecked Sendable {
         nowMs: Milliseconds
     ) throws -> Push? {
         let (id, user, device) = (target.conversation, target.user, target.device)
-        let push = try queries.push.push(of: id, seqs, to: user, device, names, nowMs: nowMs)
+        let push = try queries.push.push(
+            of: id, seqs, to: user, device, names, isRing: target.ring != nil, nowMs: nowMs)
         guard let push, let remote = queries.view.remote, remote.byteCount > 0 else { return push }
         let isCurrent = shards.attempt {
             try $0.push.isCurrent(push, for: device, madeFrom: queries, nowMs: nowMs)

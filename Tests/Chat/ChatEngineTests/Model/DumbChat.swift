@@ -218,6 +218,7 @@ struct DumbChat {
             switch note {
             case .reaction(let emoji, let isRemoved): return react(id, by, target, emoji, isRemoved)
             case .pin(let isRemoved): return pin(id, by, target, isRemoved)
+            case .callEnd: preconditionFailure("the source of commands makes no calls")
             }
         case (_, let obstacle?): return refuse(.permissionDenied, obstacle)
         case (.send(let content), nil): return send(id, peer, by, content)

@@ -29,6 +29,8 @@ extension StoredEntry: FieldRecord {
             ("reaction", ["target": target, "emoji": emoji.asText, "isRemoved": isRemoved])
         case .annotation(let target, .pin(let isRemoved)):
             ("pin", ["target": target, "isRemoved": isRemoved])
+        case .annotation(let target, .callEnd(let end)):
+            ("callEnded", end.fields.adding(["target": target]))
         case .retention(let choice): ("retention", ["choice": choice])
         case .expiry(let expiry): ("expiry", expiry.fields)
         case .encryption(let change):
@@ -52,9 +54,19 @@ extension MessageContent: FieldRecord {
         return [
             "replyTo": replyTo, "thread": thread, "mentions": mentions, "media": media,
             "encryptedBytes": encrypted?.count, "keyEpochHash": hash?.asHex,
-            "text": encrypted == nil ? text.asText : nil,
+            "call": call, "text": encrypted == nil ? text.asText : nil,
         ]
     }
+}
+
+extension VoiceCall: FieldRecord {
+    package var fields: RowFields {
+        ["rings": rings, "hasVideo": hasVideo, "end": end, "endSeq": end == nil ? nil : endSeq]
+    }
+}
+
+extension VoiceCallEnd: FieldRecord {
+    package var fields: RowFields { ["lengthMs": lengthMs, "participants": participants] }
 }
 
 extension ThreadLink: FieldRecord {
