@@ -47,6 +47,8 @@ package struct Limits: Equatable, Sendable {
     package let botSocketsPerMinute = 10
     /// How often a user may be shown typing in ``sendWindowMs``.
     package let typingsPerWindow = 20
+    /// How many signals of up to 1 KiB a user may send to single devices in ``sendWindowMs``.
+    package let signalsPerWindow = 600
     /// Failed sign-ins per user and network and minute.
     package let failedSignInsPerMinute = 5
     /// Failed sign-ins per network in ten minutes, whoever is named: schools and offices have one

@@ -122,6 +122,11 @@ package struct Hub {
         return (record.user, record.device)
     }
 
+    /// The users of the sockets that watch a conversation, with repeats.
+    package func watchers(of conversation: ConversationID) -> [UserID] {
+        conversationWatchers[conversation]?.compactMap { records[$0]?.user } ?? []
+    }
+
     // MARK: Publishing
 
     /// Every socket of these users hears the event.

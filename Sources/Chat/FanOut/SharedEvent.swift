@@ -41,8 +41,8 @@ package final class SharedEvent: Sendable {
 
 /// The kinds of events and what they carry.
 package enum EventBody: Equatable, Sendable {
-    /// A frame for the client: `entry`, `mark`, `typing`, `presence`, `user`, or a `gap` when too
-    /// many entries came at once to deliver each.
+    /// A frame for the client: `entry`, `mark`, `typing`, `signal`, `presence`, `user`, or a `gap`
+    /// when too many entries came at once to deliver each.
     case frame(ServerFrame)
     /// A *run*: marks of a group's members, never none. Each is a `mark` frame, and they may wait.
     case marks(ConversationID, [MarkView])

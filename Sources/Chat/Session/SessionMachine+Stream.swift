@@ -53,6 +53,9 @@ extension SessionMachine {
             }
         case .frame(.typing), .frame(.user), .frame(.relation):
             if !dropsEphemeral { sendShared(event) }
+        case .frame(.signal(let signal)):
+            let isMeant = signal.toDevice == nil || signal.toDevice == identity?.device
+            if isMeant, !dropsEphemeral { sendShared(event) }
         case .frame(.presence):
             if watchesInFlight > 0, heldPresence.count < bounds.heldPresence {
                 heldPresence.append(event)

@@ -45,6 +45,7 @@ package enum WireSize {
         case .frame(.entry(let entry)): of(entry)
         case .frame(.user(let user)): 320 + user.displayName.utf8.count
         case .frame(.mine(_, let own)): of(own)
+        case .frame(.signal(let signal)): 320 + signal.data.count * 4 / 3
         case .marks(_, let marks): marks.count * small
         default: small
         }

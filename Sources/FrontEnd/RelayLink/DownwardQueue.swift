@@ -31,6 +31,11 @@ struct DownwardQueue {
     }
 
     mutating func append(_ delivery: Delivery) {
+        // Signals leave room for the events whose loss makes every socket of the relay catch up.
+        if bytes > LinkLimits.hintBytesMax / 2, case .frame(.signal) = delivery.event.body {
+            droppedCount += 1
+            return
+        }
         guard bytes > LinkLimits.hintBytesMax else {
             return append(.event(delivery.event.body, sockets: delivery.slots))
         }

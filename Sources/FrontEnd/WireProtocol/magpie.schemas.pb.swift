@@ -80,6 +80,12 @@ package enum WireSchema: String, Sendable {
     case gap = "Gap"
     case conversationMark = "ConversationMark"
     case typing = "Typing"
+    case signal = "Signal"
+    case callPeer = "CallPeer"
+    case signalRequest = "SignalRequest"
+    case callSeatRequest = "CallSeatRequest"
+    case callSeat = "CallSeat"
+    case callRelay = "CallRelay"
     case pong = "Pong"
     case done = "Done"
     case errorAnswer = "ErrorAnswer"
@@ -834,7 +840,8 @@ package enum WireSchema: String, Sendable {
             "closing":{"$ref":"#/components/schemas/Closing"},\#
             "user":{"$ref":"#/components/schemas/User","description":"Somebody who shares a conversation with the receiver has another name or picture."},\#
             "mine":{"$ref":"#/components/schemas/Mine"},\#
-            "relation":{"$ref":"#/components/schemas/Relation"}\#
+            "relation":{"$ref":"#/components/schemas/Relation"},\#
+            "signal":{"$ref":"#/components/schemas/Signal"}\#
             }}
             """#
         case .hello:
@@ -899,6 +906,56 @@ package enum WireSchema: String, Sendable {
             "conversation":{"type":"string"},\#
             "user":{"type":"string"},\#
             "thread":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"The root of the thread in which they type; absent in the conversation itself."}\#
+            }}
+            """#
+        case .signal:
+            #"""
+            {"type":"object","description":"What a device in a call says. It is not stored, and a busy node or socket drops it.","properties":{\#
+            "conversation":{"type":"string"},\#
+            "seq":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"That of the message that began the call."},\#
+            "user":{"type":"string","description":"The sender."},\#
+            "device":{"type":"string"},\#
+            "toDevice":{"type":"string","description":"Absent if it is for more than one device."},\#
+            "data":{"type":"string","contentEncoding":"base64"}\#
+            }}
+            """#
+        case .callPeer:
+            #"""
+            {"type":"object","properties":{\#
+            "user":{"type":"string"},\#
+            "device":{"type":"string"}\#
+            }}
+            """#
+        case .signalRequest:
+            #"""
+            {"type":"object","properties":{\#
+            "to":{"$ref":"#/components/schemas/CallPeer","description":"Without it, the signal goes to all members."},\#
+            "toSelf":{"type":"boolean","description":"It goes only to the sender's own devices."},\#
+            "data":{"type":"string","contentEncoding":"base64","description":"At most 32 KiB with `to`, and 1 KiB without."}\#
+            }}
+            """#
+        case .callSeatRequest:
+            #"""
+            {"type":"object","required":["peers"],"properties":{\#
+            "peers":{"type":"array","items":{"$ref":"#/components/schemas/CallPeer"},"description":"The others in the call, at most 8."}\#
+            }}
+            """#
+        case .callSeat:
+            #"""
+            {"type":"object","properties":{\#
+            "peers":{"type":"array","items":{"$ref":"#/components/schemas/CallPeer"},"description":"Those of the request who may still be in the call with the asker."},\#
+            "isRelayOnly":{"type":"boolean","description":"Browsers must not tell each other their addresses."},\#
+            "relay":{"$ref":"#/components/schemas/CallRelay"}\#
+            }}
+            """#
+        case .callRelay:
+            #"""
+            {"type":"object","description":"The TURN server of a call, and one device's credentials for it.","properties":{\#
+            "username":{"type":"string"},\#
+            "credential":{"type":"string"},\#
+            "node":{"type":"string","description":"The base URL of its node; empty for the address in use."},\#
+            "port":{"type":"integer","minimum":0,"maximum":4294967295,"description":"0 for the port of that URL."},\#
+            "expiresMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"After this time the credentials get no new allocation."}\#
             }}
             """#
         case .pong:
@@ -977,9 +1034,10 @@ package enum WireSchema: String, Sendable {
             "websocketUrl":{"type":"string"},\#
             "nodes":{"type":"array","items":{"$ref":"#/components/schemas/Node"}},\#
             "limits":{"$ref":"#/components/schemas/Limits"},\#
-            "jitsiUrl":{"type":"string","description":"The Jitsi server for calls, if the operator has named one."},\#
+            "jitsiUrl":{"type":"string","description":"The Jitsi server for larger meetings, if the operator has named one."},\#
             "encryption":{"type":"boolean","description":"The operator lets people set up encryption and turn it on."},\#
-            "usage":{"$ref":"#/components/schemas/Usage"}\#
+            "usage":{"$ref":"#/components/schemas/Usage"},\#
+            "calls":{"type":"boolean","description":"People can call each other."}\#
             }}
             """#
         case .usage:
@@ -1487,6 +1545,10 @@ extension WireResults: WireList {
 
 extension WireMarkRequests: WireList {
     var omittedList: String? { marks.isEmpty ? "marks" : nil }
+}
+
+extension WireCallSeatRequest: WireList {
+    var omittedList: String? { peers.isEmpty ? "peers" : nil }
 }
 
 extension WireDevices: WireList {

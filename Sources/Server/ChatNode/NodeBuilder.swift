@@ -80,7 +80,7 @@ final class NodeBuilder {
     private lazy var profiles = Profiles(
         shards: shards, names: names, passwords: passwords, signIns: signIns, accounts: accounts,
         attachments: attachments, quotas: quotas, limits: limits,
-        offersEncryption: configuration.offersEncryption)
+        offersEncryption: configuration.offersEncryption, offersCalls: configuration.offersCalls)
     private lazy var plans = PlanRunner(shards: shards, work: quotas.work)
     private lazy var invitations = Invitations(
         shards: shards, names: names, quotas: quotas, random: random)
@@ -97,7 +97,7 @@ final class NodeBuilder {
             budget: budget, store: store.meters, clock: seams.clock, timer: lanes.timer),
         lookUp: ChangeLookUp(
             names: names, attachments: attachments, limits: limits, random: random),
-        attachments: attachments, names: names)
+        attachments: attachments, names: names, offersCalls: configuration.offersCalls)
     lazy var conversations = Conversations(shards: shards)
     lazy var migrations = Migrations(shards: shards)
     lazy var searches = Searches(
@@ -168,6 +168,15 @@ final class NodeBuilder {
         shards: shards, store: store, switchboard: switchboard, lookUps: liveLookUps,
         quotas: quotas, names: names)
 
+    // MARK: Calls
+
+    private lazy var signals = VoiceCallSignals(
+        shards: shards, cluster: store.cluster, switchboard: switchboard, names: names)
+    private lazy var callSeats = VoiceCallSeats(
+        shards: shards, signals: signals, secrets: secrets, quotas: quotas, names: names,
+        node: store.cluster.node, isOffered: configuration.offersCalls,
+        port: configuration.callPort)
+
     // MARK: The cluster and its operators
 
     private lazy var maps = MapChanges(shards: shards, store: store, secrets: secrets)
@@ -193,8 +202,8 @@ final class NodeBuilder {
     private lazy var voters = VoterWatch(
         shards: shards, store: store, soleVoter: storage.opening.soleVoter, meters: meters)
     lazy var peerFrames = PeerFrames(
-        cluster: store.cluster, formation: storage.formation, live: live, work: work,
-        rollCall: shards.rollCall)
+        cluster: store.cluster, formation: storage.formation, live: live, signals: signals,
+        work: work, rollCall: shards.rollCall)
     lazy var upkeep = StorageUpkeep(
         shards: shards, store: store, blobs: storage.blobs, disk: storage.disk, lanes: lanes,
         configuration: configuration, fail: storage.opening.fail)
@@ -216,13 +225,14 @@ final class NodeBuilder {
             rules: rules, links: signer, signIns: signIns, changes: changes,
             conversations: conversations, searches: searches, live: live, work: quotas.work),
         authenticator: signIns, uploads: uploads, downloads: downloads,
-        exports: Exports(shards: shards, media: media), budget: budget)
+        exports: Exports(shards: shards, media: media), budget: budget,
+        voiceCalls: configuration.offersCalls ? callSeats : nil)
 
     /// All that answer HTTP calls.
     private var features: [any Feature] {
         [
             registrations, signIns, profiles, accountAdmin, invitations, conversations, searches,
-            live, backups, Inboxes(shards: shards, names: names),
+            live, callSeats, backups, Inboxes(shards: shards, names: names),
             SecondFactors(
                 shards: shards, passwords: passwords, admin: accountAdmin, random: random),
             People(invitations: invitations, names: names, quotas: quotas),

@@ -120,6 +120,7 @@ package struct ServerConfiguration: Sendable, Equatable {
         (node.registration, node.isOpenOnlyLocally) = (registration, isOpenOnlyLocally)
         node.isPushing = push.isOn
         node.offersEncryption = offersEncryption
+        (node.offersCalls, node.callPort) = (offersCalls, callPort)
         node.passwordCost = passwordHashing == "weak" ? .weak : .standard
         node.memoryBudget = memoryMegabytes << 20
         node.diskBudget = diskBudgetMegabytes.map { UInt64($0) << 20 }

@@ -26,6 +26,10 @@ package struct NodeConfiguration: Sendable {
     package var isPushing = false
     /// False refuses first identities and first key epochs.
     package var offersEncryption = true
+    /// People may call each other.
+    package var offersCalls = true
+    /// The port of the relay of calls, if it has its own.
+    package var callPort: Int?
     /// Who may make an account.
     package var registration: Registration.Mode = .open
     /// See ``PeopleRules/isOpenOnlyLocally``.

@@ -17,6 +17,7 @@ extension ChatQueries {
     package var admission: AdmissionQueries<View> { AdmissionQueries(chat: self) }
     package var blobs: BlobQueries<View> { BlobQueries(chat: self) }
     package var bots: BotQueries<View> { BotQueries(chat: self) }
+    package var callSeats: CallSeatQueries<View> { CallSeatQueries(chat: self) }
     package var chores: ChoreQueries<View> { ChoreQueries(chat: self) }
     package var cluster: ClusterQueries<View> { ClusterQueries(chat: self) }
     package var deletion: DeletionQueries<View> { DeletionQueries(chat: self) }

@@ -107,6 +107,7 @@ package enum ServerFrame: Equatable, Sendable {
     indirect case user(UserView)
     indirect case mine(ConversationID, OwnSettings)
     case relation(RelationView)
+    indirect case signal(CallSignal)
 }
 
 /// The first frame on a socket.

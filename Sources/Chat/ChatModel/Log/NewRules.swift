@@ -24,6 +24,8 @@ extension ShardLevel {
     package var sharesSettings: Bool { isNewest }
     /// A node can read that somebody types in a thread.
     package var knowsTypingInThreads: Bool { isNewest }
+    /// A node can read the signals of calls.
+    package var passesCallSignals: Bool { isNewest }
     /// A node answers roll calls.
     package var answersRollCalls: Bool { isNewest }
     /// A source answers the question for a user's inbox.

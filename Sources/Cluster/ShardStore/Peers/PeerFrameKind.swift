@@ -27,6 +27,7 @@ package enum PeerFrameKind: UInt8, CaseIterable, Sendable {
     case fromSource = 22
     case work = 23
     case rollCall = 24
+    case signal = 25
     case fileAsk = 32
     case filePiece = 33
     case fileOffer = 34
@@ -65,7 +66,8 @@ package enum PeerFrameKind: UInt8, CaseIterable, Sendable {
             .gossip, .stateMarks, .map, .holdings:
             (.store, .main, .consensus)
         case .snapshotChunk: (.store, .bulk, .consensus)
-        case .formationAsk, .formation, .presence, .typing, .leasesAsk, .leases, .subscribe, .views:
+        case .formationAsk, .formation, .presence, .typing, .leasesAsk, .leases, .subscribe, .views,
+            .signal:
             (.node, .main, .consensus)
         case .toSource: (.subscribers, .main, .consensus)
         case .fromSource: (.sources, .main, .consensus)

@@ -9,13 +9,17 @@ package enum ProfileCalls {
         package let device: DeviceID
         package let usage: Usage
         package let offersEncryption: Bool
+        package let offersCalls: Bool
         /// Only clients have these two, since the gateway adds them.
         package var directions = Directions()
         package var jitsiURL: String?
 
-        package init(user: UserView, device: DeviceID, usage: Usage, offersEncryption: Bool) {
+        package init(
+            user: UserView, device: DeviceID, usage: Usage, offersEncryption: Bool,
+            offersCalls: Bool = false
+        ) {
             (self.user, self.device, self.usage) = (user, device, usage)
-            self.offersEncryption = offersEncryption
+            (self.offersEncryption, self.offersCalls) = (offersEncryption, offersCalls)
         }
     }
 
@@ -106,13 +110,13 @@ package enum ProfileCalls {
         wire.websocketURL = request.websocketURL(of: me.user.id, isSigningIn: false)
         wire.nodes = request.nodes.map(request.writer.node)
         wire.limits = request.writer.limits(request.limits)
-        wire.jitsiURL = request.jitsiURL ?? ""
+        (wire.calls, wire.jitsiURL) = (me.offersCalls, request.jitsiURL ?? "")
         (wire.encryption, wire.usage) = (me.offersEncryption, WireUsage(me.usage))
     } read: { wire in
         var me = Me(
             user: try WireViews.user(wire.user),
             device: try FieldReader.identifier(wire.device, "device"), usage: wire.usage.usage,
-            offersEncryption: wire.encryption)
+            offersEncryption: wire.encryption, offersCalls: wire.calls)
         me.directions = Directions(wire.websocketURL, wire.nodes.map(WireViews.node))
         me.jitsiURL = wire.jitsiURL.isEmpty ? nil : wire.jitsiURL
         return me

@@ -57,6 +57,7 @@ package enum ServerFrameDecoder {
                 try FieldReader.identifier(typing.conversation, "typing.conversation"),
                 try FieldReader.identifier(typing.user, "typing.user"),
                 thread: typing.thread > 0 ? typing.thread : nil)
+        case .signal(let signal): return .signal(try signal.signal())
         case .presence(let presence): return .presence(try WireViews.presence(presence))
         case .user(let user): return .user(try WireViews.user(user))
         case .mine(let mine):

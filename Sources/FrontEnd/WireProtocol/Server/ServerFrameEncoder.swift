@@ -69,6 +69,7 @@ package enum ServerFrameEncoder {
             wire.user = user.description
             wire.thread = thread ?? 0
             return .typing(wire)
+        case .signal(let signal): return .signal(WireSignal(signal))
         case .user(let user): return .user(writer.user(user))
         case .mine(let conversation, let own): return .mine(WireMine(own, in: conversation))
         case .relation(let relation): return .relation(WireRelation(relation))

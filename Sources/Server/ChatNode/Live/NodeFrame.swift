@@ -4,8 +4,8 @@ import NodeDirectory
 import Replication
 import ShardStore
 
-/// The frames between two nodes that do not concern their stores: how a cluster forms, presence and
-/// typing.
+/// The frames between two nodes that do not concern their stores: how a cluster forms, presence,
+/// typing and the signals of calls.
 ///
 /// Layout: docs/formats/peer-frames.md.
 enum NodeFrame: Equatable, Sendable {
@@ -13,6 +13,8 @@ enum NodeFrame: Equatable, Sendable {
     case formation(Formation?)
     case presence([PresenceNote])
     case typing(ConversationID, UserID, thread: EntrySequence? = nil)
+    /// See ``VoiceCallSignals``.
+    case signal(CallSignal, hearers: [UserID]?, relay: NodeNumber)
     /// Asks for ``leases(ring:_:)``.
     case leasesAsk
     /// All of the sender's sockets whose users the receiver owns in the ring with this tag.
@@ -51,6 +53,9 @@ enum NodeFrame: Equatable, Sendable {
         case .typing(let conversation, let user, let thread):
             writer.write(frame: .typing, with: conversation, user)
             if let thread { writer.write(varint: thread) }
+        case .signal(let signal, let hearers, let relay):
+            writer.write(frame: .signal, with: signal, hearers)
+            writer.write(fixed: relay)
         case .leasesAsk: writer.write(frame: .leasesAsk)
         case .leases(let ring, let notes):
             writer.write(frame: .leases)
@@ -74,6 +79,9 @@ enum NodeFrame: Equatable, Sendable {
                 .typing(
                     try reader.readID(), try reader.readID(),
                     thread: reader.remaining > 0 ? try reader.readAboveZero() : nil)
+            case .signal:
+                .signal(
+                    try reader.read(), hearers: try reader.read(), relay: try reader.readFixed())
             case .leasesAsk: .leasesAsk
             case .leases: .leases(ring: try reader.readFixed(), try reader.read())
             case .subscribe: try reader.read(Self.subscribe)

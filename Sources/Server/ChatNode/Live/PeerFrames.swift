@@ -11,6 +11,7 @@ struct PeerFrames: Sendable {
     let cluster: ClusterLinks
     let formation: Formation
     let live: LiveSessions
+    let signals: VoiceCallSignals
     let work: WorkReports
     let rollCall: RollCall
 
@@ -36,6 +37,8 @@ struct PeerFrames: Sendable {
         case .presence, .leasesAsk, .leases, .subscribe, .views: live.take(frame, from: node)
         case .typing(let conversation, let user, let thread):
             live.showTyping(conversation, user, thread)
+        case .signal(let signal, let hearers, let relay):
+            signals.take(signal, to: hearers, relay: relay)
         }
     }
 }

@@ -10,6 +10,7 @@ package final class Quotas: Sendable {
     /// How often a user is shown typing.
     private let typing: RateLimiter<UserID>
     private let rings: RateLimiter<UserID>
+    private let signals: RateLimiter<UserID>
     private let reports: RateLimiter<UserID>
     private let testPushes: RateLimiter<UserID>
     private let webhooks: RateLimiter<UserID>
@@ -36,6 +37,7 @@ package final class Quotas: Sendable {
         messages = limiter(limits.sendsPerWindow, limits.sendWindowMs)
         typing = limiter(limits.typingsPerWindow, limits.sendWindowMs)
         rings = limiter(limits.ringsPerMinute, 60_000)
+        signals = limiter(limits.signalsPerWindow, limits.sendWindowMs)
         reports = limiter(limits.reportsPerHour, 3_600_000, isScaled: false)
         testPushes = limiter(PushLimits.testsPerMinute, 60_000)
         webhooks = limiter(limits.webhookBurst, limits.webhookWindowMs)
@@ -87,6 +89,13 @@ package final class Quotas: Sendable {
     /// Counts a notice of typing; false if the user has sent too many.
     package func admitsTyping(_ user: UserID) -> Bool { waitMs(typing, user) == nil }
 
+    /// Counts what a participant of a call asks, in small signals, or returns the refusal.
+    package func signalRefusal(_ user: UserID, cost: Int) -> ServiceError? {
+        signals.take(user, cost, nowMs: clock.wallMilliseconds()).map {
+            ServiceError(.rateLimited, "too many signals; slow down", retryAfterMs: $0)
+        }
+    }
+
     private func refusal(
         _ limiter: RateLimiter<UserID>, _ user: UserID, _ detail: String
     ) -> ServiceError? {
@@ -106,6 +115,7 @@ package final class Quotas: Sendable {
             ("test_pushes", testPushes.refusals), ("webhooks", webhooks.refusals),
             ("new_webhooks", newWebhooks.refusals), ("bot_sockets", botSockets.refusals),
             ("rings", rings.refusals),
+            ("signals", signals.refusals),
         ]
     }
 }

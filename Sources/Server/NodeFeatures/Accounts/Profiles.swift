@@ -16,11 +16,12 @@ package final class Profiles: Feature {
     private let quotas: Quotas
     private let limits: Limits
     private let offersEncryption: Bool
+    private let offersCalls: Bool
 
     package init(
         shards: Shards, names: Names, passwords: Passwords, signIns: SignIns,
         accounts: AccountChanges, attachments: Attachments, quotas: Quotas, limits: Limits,
-        offersEncryption: Bool
+        offersEncryption: Bool, offersCalls: Bool
     ) {
         self.shards = shards
         self.names = names
@@ -31,6 +32,7 @@ package final class Profiles: Feature {
         self.quotas = quotas
         self.limits = limits
         self.offersEncryption = offersEncryption
+        self.offersCalls = offersCalls
     }
 
     /// Handles ``ProfileCalls``, but for presence, and ``AvailabilityCalls``.
@@ -107,7 +109,8 @@ package final class Profiles: Feature {
             shards.readAdmitted(.any, for: .user(user), answer) { [self] in
                 ProfileCalls.Me(
                     user: view, device: device, usage: try $0.usage(of: user, under: quotas.media),
-                    offersEncryption: offersEncryption)
+                    offersEncryption: offersEncryption,
+                    offersCalls: offersCalls && shards.level.passesCallSignals)
             }
         }
     }

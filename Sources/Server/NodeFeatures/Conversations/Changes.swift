@@ -18,12 +18,13 @@ package final class Changes: ChangePort {
     private let lookUp: ChangeLookUp
     private let attachments: Attachments
     private let names: Names
+    private let offersCalls: Bool
     private let queues = PerUserQueue(limit: NodeLimits.questionsMax)
     private let keyEpochs: KeyEpochLeases = KeyEpochLeases()
 
     package init(
         shards: Shards, quotas: Quotas, throttle: WriteThrottle, lookUp: ChangeLookUp,
-        attachments: Attachments, names: Names
+        attachments: Attachments, names: Names, offersCalls: Bool
     ) {
         self.shards = shards
         self.quotas = quotas
@@ -31,6 +32,7 @@ package final class Changes: ChangePort {
         self.lookUp = lookUp
         self.attachments = attachments
         self.names = names
+        self.offersCalls = offersCalls
     }
 
     /// Proposes a change on the asker's behalf.
@@ -40,6 +42,9 @@ package final class Changes: ChangePort {
         let user = identity.user
         if let refusal = quotas.work.refusal(of: .user(user), taking: request.cost) {
             return shards.refuse(answer, refusal)
+        }
+        if !offersCalls, case .message(let sent) = request, sent.change.content?.isCall == true {
+            return answerIfDuplicate(request, user, orRefuse: .callsAreOff, answer)
         }
         // Each question to a request copies it, and most are text that passes all but the rate.
         let isText = request.isTextInConversation

@@ -101,7 +101,9 @@ extension SimulatedClient {
             if connection?.isListed == true, told != .start { position = told }
             if isDraining { drainPings += 1 }
         case .error(let error): refused(error, id)
-        case .hello, .typing, .presence, .user, .done, .results, .closing, .mine, .relation: break
+        case .hello, .typing, .presence, .user, .done, .results, .closing, .mine, .relation,
+            .signal:
+            break
         }
     }
 
