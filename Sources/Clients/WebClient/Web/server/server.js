@@ -79,6 +79,11 @@ async function status(api, turnTo) {
       ),
       new BackupRow(api, server, paintWarnings).node,
       nodes > 1 && fact("server", t("nodes"), t("nodesReady", { ready: nodesReady, count: nodes })),
+      row(
+        tile("call"),
+        caption(t("callTestTitle"), t("callTestNote")),
+        textButton(t("testACall"), async () => (await import("./calltest.js")).testCall(api)),
+      ),
       fact("check", t("version"), version),
     ),
     sideCopies,
