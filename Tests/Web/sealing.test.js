@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { load, test } from "./support/browser.js";
 
 const { Store } = await load("data/store.js");
-const { seal, unseal } = await load("calls/sealing.js");
+const { isDistrusted, seal, unseal } = await load("calls/sealing.js");
 const { makeMessage, openMessage } = await load("encryption/message.js");
 const { toBase64 } = await load("encryption/primitives.js");
 
@@ -157,8 +157,10 @@ test("other keys count only once the user has accepted them, and then the old on
   const frame = await group.signal(ben, ada);
   assert.equal(await unseal(ada, frame), null);
   assert.equal(await unseal(ada, old), null);
+  assert.ok(isDistrusted(ada, group.id, ben.me.id));
   const c = ada.at(group.id);
   await ada.encryption.approve(c, ada.encryption.questionsOf(c)[0]);
+  assert.ok(!isDistrusted(ada, group.id, ben.me.id));
   assert.deepEqual(await unseal(ada, frame), OFFER);
   assert.equal(await unseal(ada, old), null);
 });
@@ -173,6 +175,7 @@ test("a signal outlives a renewal, unless its sender was removed", async () => {
   assert.equal(group.keyEpochs.length, 2);
   assert.deepEqual(await unseal(ada, ofBen), OFFER);
   assert.equal(await unseal(ada, ofCy), null);
+  assert.ok(isDistrusted(ada, group.id, cy.me.id) && !isDistrusted(ada, group.id, ben.me.id));
 });
 
 test("without encryption a signal is a JSON object, and anything else is ignored", async () => {

@@ -2,6 +2,7 @@
 //
 // `startCall` and `joinCall` throw a Failure whose `reason` is one of insecure, unsupported, denied,
 // noMicrophone, microphoneBusy, offline, full, ended, refused and busy (this tab is in another call).
+// Where encryption would hold back a message, they throw its error.
 // The switches and `useDevice` throw denied, noMicrophone, microphoneBusy, noCamera or cameraBusy.
 //
 // A call ends for one of these reasons:
@@ -12,15 +13,16 @@
 //   refused     The user may no longer be in it.
 //   noPath      The browsers have found no way to each other.
 //   noReply     The other browser has not taken part in connecting.
-import { isPassing, uuid } from "../data/api.js";
+import { isPassing, Problem, uuid } from "../data/api.js";
 import { number } from "../data/entry.js";
-import { Failure, ignoreExpected } from "../data/failure.js";
+import { ignoreExpected } from "../data/failure.js";
 import { t } from "../parts/words.js";
 import { Capture, failure } from "./capture.js";
 import { Mesh, PARTICIPANTS_MAX } from "./mesh.js";
 import { CONNECT_MS } from "./peer.js";
 import { postEnd, postSeat, postSignal, stamp } from "./requests.js";
 import { HERE_MS, nameOf, rosterOf } from "./roster.js";
+import { checkSealing } from "./sealing.js";
 
 const RING_MS = 45_000;
 const WAIT_MS = 600_000; // for somebody to join a call that does not ring
@@ -61,10 +63,11 @@ async function begin(store, conversation, hasVideo, enter) {
   isBeginning = true;
   try {
     await call.capture.open(hasVideo);
+    await checkSealing(store, conversation);
     await enter(call);
   } catch (error) {
     call.capture.close();
-    throw error instanceof Failure && error.code ? failure(reasonOf(error), error) : error;
+    throw error instanceof Problem ? failure(reasonOf(error), error) : error;
   } finally {
     isBeginning = false;
   }

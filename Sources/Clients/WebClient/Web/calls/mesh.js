@@ -4,6 +4,7 @@ import { Peer } from "./peer.js";
 import { iceServersOf } from "./relay.js";
 import { postSignal } from "./requests.js";
 import { nameOf } from "./roster.js";
+import { isDistrusted } from "./sealing.js";
 
 export const PARTICIPANTS_MAX = 5;
 const REMEMBERED_MAX = 64;
@@ -60,7 +61,9 @@ export class Mesh {
 
   // `present` are the others who are in the call by the roster.
   follow(present, tracks) {
-    const heard = new Map(present.map((one) => [nameOf(one), one]));
+    const isTrusted = ({ user }) => !isDistrusted(this.call.store, this.call.conversation, user);
+    const heard = new Map(present.filter(isTrusted).map((one) => [nameOf(one), one]));
+    for (const peer of this.all) if (!isTrusted(peer)) this.drop(peer);
     // A silent peer is gone, unless all are silent: then the fault may be on this side.
     if (this.all.some(({ state }) => state === "connected"))
       for (const peer of this.all)

@@ -14,6 +14,18 @@ export async function seal(store, conversation, seq, to, signal) {
   return encryption.signals.seal({ conversation, seq, from: ownDevice(store), to }, signal);
 }
 
+// Fails, with words for the user, if no signal could be sealed.
+export async function checkSealing(store, conversation) {
+  await seal(store, conversation, 0, undefined, {});
+}
+
+// Whether a person has left an encrypted conversation or has other keys. The server could go on
+// giving them a seat.
+export function isDistrusted(store, conversation, user) {
+  const c = store.at(conversation);
+  return c.isEncrypted && Boolean(store.encryption?.signals.distrusts(c, user));
+}
+
 // The signal in a frame, or null if it must be ignored.
 export async function unseal(store, frame) {
   const signal = await open(store, frame).catch((error) =>

@@ -37,6 +37,12 @@ export class Signals {
     });
   }
 
+  distrusts(c, user) {
+    const { trusted, people } = this.parts.memory.trustIn(c.id);
+    const isInQuestion = this.parts.questionsOf(c).some((question) => question.user === user);
+    return Boolean(trusted) && (!people.includes(user) || isInQuestion);
+  }
+
   // A message from other keys or from a stranger is shown with a mark. A call has no place for one,
   // so the sender must be somebody to whom this device would write. The key epoch need not be the
   // newest, because a renewal may overtake a signal.
