@@ -11,7 +11,7 @@ from chromium import launch
 from people import Person
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 from servers import wait_until
-from tabs import Tabs, enter, is_listed
+from tabs import Tabs, enter, is_listed, press
 
 Way = Literal["direct", "udp", "tcp", "tls"]
 OPTIONS = (
@@ -105,6 +105,21 @@ def sign_in(tabs: Tabs, person: Person, way: Way = "direct", *, phone: bool = Fa
     enter(page, person.name)
     is_listed(page)
     return page
+
+
+def ring(page: Page, *, video: bool = False) -> None:
+    """Begins a call in the open conversation."""
+    page.click("#ring")
+    page.locator("#dialog").get_by_label("video").set_checked(video)
+    page.click("#dialog-ok")
+
+
+def tried_ways(page: Page) -> dict[str, bool]:
+    """Presses "Test a call" on the Server page, and returns which of its ways work."""
+    press(page, "Test a call")
+    ways = page.locator("#dialog li")
+    expect(ways.first).to_be_visible()
+    return {way.locator("b").inner_text(): way.locator(".good").count() > 0 for way in ways.all()}
 
 
 def ask(page: Page, expression: str, given: object = None) -> Any:

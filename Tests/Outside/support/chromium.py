@@ -4,6 +4,7 @@ import os
 
 from playwright.sync_api import Browser, BrowserType
 
+PROGRAM = "/usr/bin/chromium"
 # Chromium takes only the last list of features, so this one repeats those that Playwright needs.
 DISABLED_FEATURES = (
     "AimEnabled",
@@ -26,10 +27,12 @@ DISABLED_FEATURES = (
 )
 
 
-def launch(chromium: BrowserType, *options: str, **variables: str) -> Browser:
+def launch(
+    chromium: BrowserType, *options: str, program: str = PROGRAM, **variables: str
+) -> Browser:
     """A browser with further options, and further variables in its environment."""
     return chromium.launch(
-        executable_path="/usr/bin/chromium",
+        executable_path=program,
         args=["--no-sandbox", f"--disable-features={','.join(DISABLED_FEATURES)}", *options],
         env={**os.environ, **variables},
     )

@@ -19,6 +19,8 @@ from cryptography.hazmat.primitives.asymmetric import ec, utils
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
+# The seq of a call, the user and device of a signal's sender, and those of its receiver, if any.
+Route = tuple[int, str, str] | tuple[int, str, str, str, str]
 Content = dict[str, Any]
 ECDSA = ec.ECDSA(hashes.SHA256())
 RECORD_HEAD = struct.Struct(">B16sI32s16s32sB")
@@ -231,19 +233,36 @@ class KeyEpoch:
 
     def encrypt(self, key: bytes, sender: Keys, cid: str, content: Content | bytes) -> bytes:
         """A message. Content in bytes is taken as it is."""
+        return self._seal(key, sender, _context("message", self.hash, sender.user, cid), content)
+
+    def _seal(self, key: bytes, sender: Keys, context: bytes, content: Content | bytes) -> bytes:
         if not isinstance(content, bytes):
             text = json.dumps(content, ensure_ascii=False, separators=(",", ":")).encode()
             content = text.ljust(-(-len(text) // 64) * 64)
-        context = _context("message", self.hash, sender.user, cid)
         box = _box(key, context, content)
         return b"\1" + self.hash + box + sender.sign(context + box)
 
     def decrypt(self, key: bytes, sender: str, cid: str, message: bytes) -> Content:
         """The content of a message."""
+        return self._open(key, sender, _context("message", self.hash, sender, cid), message)
+
+    def seal_signal(self, key: bytes, sender: Keys, route: Route, content: Content) -> bytes:
+        """A signal of a call."""
+        return self._seal(key, sender, self._signal_context(route), content)
+
+    def open_signal(self, key: bytes, route: Route, signal: bytes) -> Content:
+        """The content of a signal."""
+        return self._open(key, route[1], self._signal_context(route), signal)
+
+    def _signal_context(self, route: Route) -> bytes:
+        seq, *ids = route
+        return _context("signal", self.hash, self.conversation, seq.to_bytes(8), *ids)
+
+    def _open(self, key: bytes, sender: str, context: bytes, message: bytes) -> Content:
         _check(189 <= len(message) <= 40_960, "the length is wrong")
         _check(message.startswith(b"\1" + self.hash), "it names another key epoch")
         _check(sender in self.members, "the sender is not listed")
-        context, box = _context("message", self.hash, sender, cid), message[33:-64]
+        box = message[33:-64]
         _verify(self.members[sender], context + box, message[-64:])
         try:
             content: Content = json.loads(_unbox(key, context, box).decode())

@@ -55,12 +55,12 @@ class Engine(ABC):
 
 
 class Firefox(Engine):
-    """Without a window, by Marionette."""
+    """Without a window, by Marionette. It accepts any certificate."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, preferences: dict[str, object] | None = None) -> None:
         port = free_port()
         # It is to talk to the server under test alone.
-        settings = {"marionette.port": port, "network.dns.disabled": True}
+        settings = {"marionette.port": port, "network.dns.disabled": True, **(preferences or {})}
         (folder / "user.js").write_text(
             "".join(f"user_pref({json.dumps(k)}, {json.dumps(v)});\n" for k, v in settings.items())
         )
@@ -68,7 +68,9 @@ class Firefox(Engine):
         self._program = Program([*command, "--profile", str(folder)], folder)
         wait_until(lambda: listens(port), "Firefox", 120)
         self._driver = Marionette("127.0.0.1", port=port)
-        self._driver.start_session({"strictFileInteractability": False})
+        self._driver.start_session(
+            {"strictFileInteractability": False, "acceptInsecureCerts": True}
+        )
 
     def open(self, url: str) -> None:
         """Loads a page."""
@@ -77,6 +79,11 @@ class Firefox(Engine):
     def run(self, script: str, *arguments: object) -> Any:
         """What the body of a function returns in the page."""
         return self._driver.execute_script(script, arguments)
+
+    def evaluate(self, function: str, argument: object = None) -> Any:
+        """What a function resolves to. Unlike with `run`, the page sees the objects that it makes."""
+        script = f"return ({function})(arguments[0])"
+        return self._driver.execute_script(script, [argument], sandbox=None)
 
     def click(self, selector: str) -> None:
         """Clicks on an element that is there."""
