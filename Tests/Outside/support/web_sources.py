@@ -8,7 +8,7 @@ from typing import Any
 from servers import ROOT
 
 WEB = ROOT / "Sources" / "Clients" / "WebClient" / "Web"
-FOLDERS = ("", "more", "encryption")  # of words/; the first screen loads only the first
+FOLDERS = ("", "more", "encryption", "calls")  # of words/; the first screen loads only the first
 
 
 def words(language: str, folders: Iterable[str] = FOLDERS) -> dict[str, Any]:

@@ -3,12 +3,14 @@ import { paintBadge } from "./alerts/badge.js";
 import { Notifier } from "./alerts/notifier.js";
 import { paintOffer } from "./alerts/offer.js";
 import { Push, preloadPage } from "./alerts/push.js";
+import { callsOf, loadCalls } from "./calls/screens/load.js";
 import { List } from "./chat/list.js";
 import { Pane } from "./chat/pane.js";
 import { Commands } from "./commands.js";
 import { followActivity } from "./data/activity.js";
 import { Api } from "./data/api.js";
 import { restartStalledPictures } from "./data/downloads.js";
+import { entryOf } from "./data/entry.js";
 import { ignoreExpected } from "./data/failure.js";
 import { isCluster, isReady, nodes, OTHERS } from "./data/nodes.js";
 import { invitationCode, keep, saved, takeInvitation } from "./data/session.js";
@@ -50,7 +52,7 @@ class App {
     this.store = store;
     this.list = new List(store);
     this.pane = new Pane(store);
-    this.push = new Push(store, session.stays, () => !this.isAtRisk);
+    this.push = new Push(store, session.stays, () => !this.isAtRisk && !store.calls?.isRinging);
     this.exit = new Exit(store, this.push);
     this.commands = new Commands(this);
     new Notifier(store);
@@ -65,6 +67,13 @@ class App {
     store.addEventListener("refused", ({ detail }) =>
       tell(t("theChangeWasNotKept"), detail.message),
     );
+    store.addEventListener("signal", () => callsOf(store));
+    link.addEventListener("frame", ({ detail: { entry } }) => {
+      if (entry?.message?.call)
+        loadCalls(store)
+          .then((calls) => calls.take(entryOf(entry)))
+          .catch(ignoreExpected);
+    });
     link.addEventListener("ready", () => this.connected());
     link.addEventListener("offline", ({ detail }) => this.disconnected(detail));
     link.addEventListener("stopped", ({ detail }) => this.banner(detail));
@@ -107,7 +116,7 @@ class App {
     } = this;
     return (
       store.outbox.isAtRisk ||
-      Boolean(composer.recording) ||
+      Boolean(composer.recording || store.calls?.isInCall) ||
       store.sorted().some((c) => c.desks.some(({ tray, edit }) => tray.length || edit))
     );
   }
@@ -287,6 +296,7 @@ class App {
     commands.paintBlank();
     commands.paintGroupsHint();
     store.screens?.paint(pane.current);
+    store.calls?.paint();
     pane.paint();
     commands.box?.paint();
     commands.inbox?.paint();

@@ -46,7 +46,7 @@ async function fetchFile(name) {
 // and the emoji are large. Those files are half of all, so they are kept only once they have been
 // used. The browser itself keeps the worker's scripts and the icon of an installed page.
 function isOptional(name) {
-  const language = name.match(/^words\/(?:more\/)?(\w+)\.json/)?.[1];
+  const language = name.match(/^words\/(?:more\/|calls\/)?(\w+)\.json/)?.[1];
   if (language) return !["en", ...navigator.languages].some((tag) => tag.startsWith(language));
   if (/^(?:emoji\/.*json|server\/(?!waiting)|programs\/|icon-512)|worker\.js/.test(name))
     return true;
@@ -113,11 +113,12 @@ function shelve({ user, entry }, shownTitle) {
 }
 
 // What a notification is about. The server's tag is CONVERSATION, or CONVERSATION/ROOT for a reply
-// that stands only in its thread. A long message does not fit into a push. `reaction` is the seq of
-// a reaction to the message.
-function subjectOf(tag, { user, entry, mention, reaction }) {
+// that stands only in its thread, or CONVERSATION/ring for a call that rings. A long message does
+// not fit into a push. `reaction` is the seq of a reaction to the message.
+function subjectOf(tag, { user, entry, mention, reaction, call }) {
   const [conversation, root] = tag.split("/");
   if (reaction) return { conversation, reaction };
+  if (call) return { conversation, isRing: true };
   const { mentions = [], replyToUser, thread = root } = entry?.message ?? {};
   const isCall = Boolean(mention) || [replyToUser, ...mentions].includes(user);
   return { conversation, thread: Number(thread ?? 0), isHidden: Boolean(root), isCall };
@@ -143,6 +144,7 @@ async function takePush({ title, body, tag: place, navigate, data }) {
     tag,
     navigate,
     renotify: !told,
+    requireInteraction: subject.isRing,
     icon: "icon-192.png",
     data: { seq, ...subject, address: navigate },
   });

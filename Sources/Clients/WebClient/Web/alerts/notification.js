@@ -44,12 +44,14 @@ async function threadOf(store, { history }, { thread }) {
 export async function showMessage(store, c, entry) {
   const thread = await threadOf(store, c, entry);
   const author = store.user(entry.from);
-  const text = lineOf(store, entry);
-  const hasSounded = sound();
+  const calls = entry.message.call && (await store.loadingCalls?.catch(ignoreExpected));
+  const isRing = Boolean(await calls?.rings(entry));
+  const text = calls ? calls.lineOf(entry) : lineOf(store, entry);
+  const hasSounded = isRing ? maySound() : sound();
   return show(
     (c.peer ? taggedName(author) : store.titleOf(c)) + thread,
     c.isGroup ? `${taggedName(author)}: ${text}` : text,
-    { ...entry, isCall: store.callsMe(entry) },
+    { ...entry, isCall: store.callsMe(entry), isRing },
     hasSounded || !preferences.sounds,
   );
 }
@@ -57,13 +59,16 @@ export async function showMessage(store, c, entry) {
 // It has the tag that worker.js gives a push for the same message, so one replaces the other.
 // Answers the notification unless the service worker has it.
 export async function show(title, body, subject, silent) {
-  const { conversation, seq, thread, isHidden, isCall, reaction } = subject;
+  const { conversation, seq, thread, isHidden, isCall, isRing, reaction } = subject;
   const options = {
     body,
     silent,
-    tag: [conversation, isHidden && thread, isCall && "call", reaction && "reaction"]
-      .filter(Boolean)
-      .join("/"),
+    tag: isRing
+      ? `${conversation}/ring`
+      : [conversation, isHidden && thread, isCall && "call", reaction && "reaction"]
+          .filter(Boolean)
+          .join("/"),
+    requireInteraction: isRing,
     renotify: true,
     icon: "icon-192.png",
     data: { seq, thread, isHidden, isCall, reaction, address: linkTo(conversation, seq) },
@@ -84,8 +89,11 @@ export async function show(title, body, subject, silent) {
 
 // Browsers let a page make sounds only after a click or a key. Until then the notification has the
 // system's.
+export const maySound = () =>
+  preferences.sounds && navigator.userActivation?.hasBeenActive !== false;
+
 function sound() {
-  if (!preferences.sounds || navigator.userActivation?.hasBeenActive === false) return false;
+  if (!maySound()) return false;
   if (performance.now() - soundedAt > QUIET_MS) {
     soundedAt = performance.now();
     chime();

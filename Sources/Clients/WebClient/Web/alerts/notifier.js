@@ -2,7 +2,8 @@
 // does.
 //
 // A conversation and each of its threads have one notification, which the next replaces. What names
-// or answers the user has another, so that no chatter takes its place. worker.js does the same.
+// or answers the user has another, so that no chatter takes its place, and so has a call that rings.
+// worker.js does the same.
 import { entryOf, targetOf } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
@@ -59,7 +60,8 @@ export class Notifier {
     if (store.user(store.me.id).availability && (await import("./quiet.js")).silences(store, entry))
       return;
     if (!this.due.size) setTimeout(() => this.notify().catch(ignoreExpected), GATHER_MS);
-    const key = `${c.id} ${entry.reaction ? "reaction" : entry.isHidden ? entry.thread : 0}`;
+    const kind = entry.reaction ? "reaction" : entry.message?.call?.rings && "ring";
+    const key = `${c.id} ${kind || (entry.isHidden ? entry.thread : 0)}`;
     const earlier = this.due.get(key);
     if (!earlier || store.callsMe(entry) || !store.callsMe(earlier)) this.due.set(key, entry);
   }

@@ -1,4 +1,4 @@
-// Calls take place on the Jitsi server that the operator has named.
+// Larger meetings take place on the Jitsi server that the operator has named.
 import { uuid } from "../data/api.js";
 import { ask } from "../parts/dialog.js";
 import { t } from "../parts/words.js";

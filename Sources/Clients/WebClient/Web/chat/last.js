@@ -1,4 +1,5 @@
 // What a conversation's row says of its content.
+import { callsOf } from "../calls/screens/load.js";
 import { erasureText, eventText, messageLine } from "../message/summary.js";
 import { t } from "../parts/words.js";
 
@@ -12,5 +13,6 @@ export function lastLine(store, c) {
   if (erase) return { text: erasureText(store, from) };
   if (!message) return { text: eventText(store, entry, c) };
   if (seq <= c.expiredSeq) return { text: t("earlierExpired") };
-  return { from, text: messageLine(store, message, store.user(from)) };
+  const call = message.call && callsOf(store)?.lineOf(entry);
+  return { from, text: call || messageLine(store, message, store.user(from)) };
 }

@@ -1,4 +1,5 @@
 // The open conversation: its head, its log, its composer and the panel beside it.
+import { loadCalls } from "../calls/screens/load.js";
 import { Composer } from "../compose/composer.js";
 import { number } from "../data/entry.js";
 import { ignoreExpected, messageOf } from "../data/failure.js";
@@ -37,6 +38,7 @@ export class Pane {
     listenToMessages(store, this);
     listenToNames(store, this);
     $("back").onclick = goToList;
+    $("ring").onclick = () => attempt(async () => (await loadCalls(store)).offer(this.current));
     $("call").onclick = () =>
       attempt(async () => (await withWords(() => import("./call.js"))).call(store, this.current));
     $("threads").onclick = () => this.panel.show("threads");
@@ -231,7 +233,9 @@ export class Pane {
     say($("open-state"), isTyping ? typingText(store, c) : about.filter(Boolean).join(", "));
     $("open-state").classList.toggle("typing", isTyping);
     $("threads").hidden = c.left;
-    $("call").hidden = !store.roomPrefix || c.isNotes || Boolean(face.bot || store.whyReadOnly(c));
+    const mayCall = !(c.isNotes || face.bot || store.whyReadOnly(c));
+    $("ring").hidden = !(mayCall && store.hasCalls);
+    $("call").hidden = !(mayCall && store.roomPrefix);
     $("pane").classList.toggle("two", !c.isGroup);
   }
 }

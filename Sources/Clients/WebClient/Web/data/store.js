@@ -82,7 +82,10 @@ export class Store extends EventTarget {
   clockAheadMs = 0; // The server's clock is ahead of this device's by so much.
   account = {}; // The user has these rights and settings.
   registration = {}; // It says who may make an account.
-  roomPrefix; // The addresses of calls begin with it.
+  roomPrefix; // The addresses of Jitsi rooms begin with it.
+  hasCalls; // The server passes calls on.
+  calls; // calls/screens/screens.js is here once it has loaded. Only views use it.
+  loadingCalls;
 
   // A new connection resumes from these.
   epoch = null;
@@ -489,8 +492,9 @@ export class Store extends EventTarget {
     this.users.renewOld();
     this.loadAccount();
     this.retries.run("calls", async () => {
-      const { user, jitsiUrl, encryption = false } = await this.api.get("v1/me");
+      const { user, jitsiUrl, calls, encryption = false } = await this.api.get("v1/me");
       this.users.take(user);
+      this.hasCalls = calls;
       this.roomPrefix = jitsiUrl?.replace(/\/*$/, "/magpie-");
       this.changed();
       const mayHaveKeys = encryption && !this.me.guest;

@@ -1,5 +1,6 @@
 // How a message looks. Each part of it is made anew only when it has changed, so a video plays on
 // when a reaction comes.
+import { callsOf } from "../calls/screens/load.js";
 import { taggedName } from "../data/users.js";
 import { addressOf } from "../parts/address.js";
 import { avatar, botLabel } from "../parts/controls.js";
@@ -14,6 +15,8 @@ import { threadPart } from "./thread.js";
 
 const RUN_MS = 5 * MINUTE_MS; // messages of one person within this stand together
 const FACES = 8;
+// This text stands in for a call where only text can be shown. Any other is shown beside the call.
+const CALL_TEXT = /^📞 \p{L}{1,10}$/u;
 const SIGNS = {
   waiting: ["clock", t("sending")],
   failed: ["alert", t("notSent")],
@@ -66,6 +69,7 @@ export function messagePart(store, entry, how = {}) {
   const { message } = entry;
   const { author = store.user(entry.from), original, readers = [], ...rest } = how;
   const placeholder = placeholderOf(store, entry);
+  const call = message.call && !placeholder && callsOf(store)?.partOf(entry);
   const marks = [
     ...((entry.seq && !message.erased && store.screens?.marksOf(entry)) || []),
     ...(how.tag ? [how.tag] : []),
@@ -80,6 +84,7 @@ export function messagePart(store, entry, how = {}) {
     rest,
     readers.map((id) => store.user(id)),
     placeholder,
+    call?.look,
     marks,
     message.mentions?.map((id) => store.name(id)),
     quoteLook(store, original),
@@ -92,7 +97,7 @@ export function messagePart(store, entry, how = {}) {
     key,
     look,
     make: () => el("article", { tabIndex: -1 }),
-    fill: (node) => fill(node, store, entry, { ...how, author, readers, placeholder, marks }),
+    fill: (node) => fill(node, store, entry, { ...how, author, readers, placeholder, marks, call }),
   };
 }
 
@@ -108,7 +113,7 @@ function fill(node, store, entry, how) {
   const { erased, text = "", media = [], reactions = [] } = message;
   const { author, readers, isNamed, sign } = how;
   const isMine = entry.from === store.me.id;
-  const isLarge = !erased && !media.length && !message.replyTo && isEmojiOnly(text);
+  const isLarge = !erased && !how.call && !media.length && !message.replyTo && isEmojiOnly(text);
   node.className = classes(
     "msg",
     isMine && "mine",
@@ -164,10 +169,11 @@ function fill(node, store, entry, how) {
 
 function fillBubble(bubble, store, entry, how) {
   const { author, isNamed, original, sign, hidesTime, placeholder, marks, inside = [] } = how;
-  const { isPinned, isSaved } = how;
+  const { isPinned, isSaved, call } = how;
   const { message } = entry;
   const { replyTo, media = [] } = message;
-  const text = message.text || (message.encrypted && !media.length ? "…" : "");
+  const written = message.text || (message.encrypted && !media.length ? "…" : "");
+  const text = call && CALL_TEXT.test(written) ? "" : written;
   const isEdited = message.editedAtMs && !placeholder;
   const shown = media.filter((file) => ["picture", "video"].includes(kindOf(file)));
   bubble.className = classes("bubble", shown.length && "pictures");
@@ -186,6 +192,7 @@ function fillBubble(bubble, store, entry, how) {
     },
     media.length > 0 && { key: "files", make: () => group(filesNodes(store, entry)) },
     ...inside,
+    call,
     (text || placeholder) && {
       key: "text",
       look: [

@@ -29,7 +29,7 @@ export function messageLine(store, message, author) {
 
 // An edit keeps a message plain or encrypted, so it must be as the conversation is now.
 export const isEditable = (c, message) =>
-  c.isEncrypted ? message.state === "open" : !message.encrypted;
+  !message.call && (c.isEncrypted ? message.state === "open" : !message.encrypted);
 
 export const quoted = (store, { from, message }) =>
   el("blockquote", { dir: "auto" }, messageLine(store, message, store.user(from)));

@@ -1,8 +1,9 @@
 // What is in front on the page. That decides what is read, where input goes, and what Back closes.
 //
-// Dialogs lie above everything; the viewer, the search and the inbox are dialogs too. Below them
-// the panel stands beside the conversation, or in its place (chat/frame.css). It never hides only
-// a part of it, so whatever is laid out can be read.
+// Dialogs lie above everything; the viewer, the search, the inbox and the large view of a call are
+// dialogs too. Below them the panel stands beside the conversation, or in its place
+// (chat/frame.css), and a call stands above both. They never hide only a part of it, so whatever is
+// laid out can be read.
 import { openDialogs } from "./dialog.js";
 import { $ } from "./dom.js";
 

@@ -3,6 +3,7 @@
 // ask for a module again. Other nodes cannot help: a module from there would bring second copies of
 // all that it imports, perhaps of another release.
 import "../files.js";
+import "../calls/screens/style.js";
 import "../chat/style.js";
 import "../encryption/screens/style.js";
 import "../inbox/style.js";
@@ -18,4 +19,4 @@ for (const href of Object.keys(self.FILES))
   if (href.endsWith(".js") && !href.endsWith("worker.js"))
     document.head.append(el("link", { rel: "modulepreload", href }));
 startPainter();
-withWords(loadEmoji, "encryption").catch(ignoreExpected);
+withWords(loadEmoji, "encryption", "calls").catch(ignoreExpected);

@@ -1,0 +1,39 @@
+// What the message of a call says, in the conversation and in the list.
+import { number } from "../../data/entry.js";
+import { button } from "../../parts/controls.js";
+import { classes, el, icon } from "../../parts/dom.js";
+import { lengthOf } from "../../parts/times.js";
+import { listed, t } from "../../parts/words.js";
+
+// `now` tells of a call without an end: who is heard in it (`people`), whether it has only just
+// begun (`isYoung`), whether the user has answered it (`isAnswered`), and whether the page has
+// listened long enough to know all that (`isKnown`).
+export function recordOf(store, { from, message: { call } }, now) {
+  const me = store.me.id;
+  const names = (ids) => listed(ids.map((id) => store.name(id)));
+  const title = call.video ? t("videoCall") : t("voiceCall");
+  const missed = { title: t("missedCall"), isMissed: true };
+  if (call.end) {
+    const { lengthMs, participants = [] } = call.end;
+    const hasTalked = participants.length > 1;
+    const note = hasTalked
+      ? `${lengthOf(number(lengthMs) / 1000)} · ${names(participants)}`
+      : from === me && t("noAnswer");
+    const isMissed = from !== me && !participants.includes(me);
+    return { title, note, ...(isMissed && missed) };
+  }
+  const { people, isYoung, isAnswered, isKnown } = now;
+  if (people.length) return { title, note: t("inTheCall", { names: names(people) }), isOn: true };
+  if (isYoung) return { title, isOn: true };
+  return from === me || isAnswered || !isKnown ? { title } : missed;
+}
+
+// `join` is missing where the user cannot.
+export const recordNode = ({ title, note, isMissed }, isVideo, join) =>
+  el(
+    "div",
+    { class: classes("call-record", isMissed && "missed") },
+    el("span", { class: "sheet" }, icon(isMissed ? "hang-up" : isVideo ? "call" : "ring")),
+    el("span", {}, el("b", {}, title), note && el("small", { dir: "auto" }, note)),
+    join && button({ class: "btn" }, join, t("joinCall")),
+  );
