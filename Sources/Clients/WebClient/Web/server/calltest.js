@@ -13,22 +13,23 @@ const LIMIT_MS = 10_000;
 async function passes(server) {
   const configuration = { iceServers: [server], iceTransportPolicy: "relay" };
   const [a, b] = [new RTCPeerConnection(configuration), new RTCPeerConnection(configuration)];
-  const ignoreClosed = (error) => ignoreExpected(error, "InvalidStateError", "OperationError");
   let timer;
+  const outcome = new Promise((resolve) => {
+    timer = setTimeout(resolve, LIMIT_MS, false);
+    const channel = a.createDataChannel("test");
+    channel.onopen = () => channel.send("test");
+    b.ondatachannel = (event) => event.channel.addEventListener("message", () => resolve(true));
+  });
+  const described = exchangeDescriptions(a, b);
+  const passTo = (other) => (event) =>
+    described
+      .then(() => event.candidate && other.addIceCandidate(event.candidate))
+      .catch((error) => ignoreExpected(error, "InvalidStateError", "OperationError"));
+  a.onicecandidate = passTo(b);
+  b.onicecandidate = passTo(a);
   try {
-    return await new Promise((resolve, reject) => {
-      timer = setTimeout(resolve, LIMIT_MS, false);
-      const channel = a.createDataChannel("test");
-      channel.onopen = () => channel.send("test");
-      b.ondatachannel = (event) => event.channel.addEventListener("message", () => resolve(true));
-      const described = exchangeDescriptions(a, b).catch(reject);
-      const passTo = (other) => async (event) => {
-        await described;
-        if (event.candidate) await other.addIceCandidate(event.candidate).catch(ignoreClosed);
-      };
-      a.onicecandidate = passTo(b);
-      b.onicecandidate = passTo(a);
-    });
+    await described;
+    return await outcome;
   } finally {
     clearTimeout(timer);
     a.close();
