@@ -230,7 +230,7 @@ folder(
         "Gateway",
         [
             "Bytes", "Platform", "Encodings", "ChatModel", "FanOut", "Session", "WebSocketCodec",
-            "WireProtocol", "Routing", "RelayLink", httpTypes, hummingbird, hummingbirdCore,
+            "WireProtocol", "Routing", "RelayLink", "TURN", httpTypes, hummingbird, hummingbirdCore,
             lifecycle, logging, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioPosix,
             nioSSL,
         ]),

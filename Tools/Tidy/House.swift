@@ -83,9 +83,9 @@ enum House {
         ],
         "Gateway": [
             "Encodings", "Platform", "ChatModel", "FanOut", "Session", "WebSocketCodec",
-            "WireProtocol", "Routing", "RelayLink", "FoundationEssentials", "HTTPTypes",
-            "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1", "NIOHTTPTypes",
-            "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
+            "WireProtocol", "Routing", "RelayLink", "TURN", "FoundationEssentials", "Glibc",
+            "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1",
+            "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
         ],
         "Relay": [
             "Platform", "Outbound", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayLink",

@@ -23,6 +23,7 @@ package final class Gateway: Sendable {
     private let logger: Logger
     let reception: Reception
     private let running = Mutex((services: ServiceGroup?.none, isStopped: false))
+    private let voicePorts = Mutex<VoicePorts?>(nil)
 
     /// A gateway without a node yet; `opening` says in a few words what that waits for. `group`
     /// carries its event loops and belongs to the caller.
@@ -44,6 +45,7 @@ package final class Gateway: Sendable {
     ) {
         let audit = Audit(logger: logger, clock: host.wallMilliseconds)
         let dispatcher = Dispatcher(node: node, host: host, reception: reception, audit: audit)
+        let calls = configuration.relaysCalls ? node.voiceCalls : nil
         reception.open(
             Reception.House(
                 .node(
@@ -54,6 +56,7 @@ package final class Gateway: Sendable {
                     audit: audit, backlogs: backlogs(node.budget)),
                 host: host, publicURL: node.sockets.facts.publicURL,
                 downloads: DownloadDesk(node.downloads, limits: configuration.linkCache),
+                voiceRelay: calls.map { VoiceRelay($0, host: host, loop: group.next()) },
                 nodeURLs: nodeURLs))
     }
 
@@ -119,6 +122,7 @@ package final class Gateway: Sendable {
                 try? await channel.setOption(
                     .maxMessagesPerRead, value: configuration.acceptsPerTurn
                 ).get()
+                await self.openVoicePorts(beside: channel.localAddress)
                 await onReady(channel.localAddress?.port ?? configuration.port)
             },
             eventLoopGroup: group, logger: logger)
@@ -132,7 +136,19 @@ package final class Gateway: Sendable {
         }
         defer { running.withLock { $0.services = nil } }
         guard !isStopped else { return }
-        try await services.run()
+        var failure: (any Error)?
+        do { try await services.run() } catch { failure = error }
+        await voicePorts.withLock { $0.take() }?.close()
+        reception.house?.voiceRelay?.stop()
+        if let failure { throw failure }
+    }
+
+    private func openVoicePorts(beside address: SocketAddress?) async {
+        // A Magpie relay only passes connections on.
+        if case .relay = reception.house?.back { return }
+        guard configuration.relaysCalls, let address else { return }
+        let ports = await VoicePorts(beside: address, reception, on: group)
+        voicePorts.withLock { $0 = ports }
     }
 
     /// The port for those who do not speak TLS.
@@ -166,6 +182,7 @@ package final class Gateway: Sendable {
         (figures.connectionsRefused, figures.requestsRefused) = reception.crowd.refusals
         figures.connectionsWithoutRoom = reception.roomShortage.count
         figures.connectionsWithoutMemory = reception.memoryShortage.count
+        if let relay = reception.house?.voiceRelay { figures.calls = relay.figures }
         return figures
     }
 }
@@ -192,6 +209,8 @@ package struct GatewayFigures: Equatable, Sendable {
     package var connectionsWithoutRoom: UInt64 = 0
     /// Connections closed since too much waited in all of them.
     package var connectionsWithoutMemory: UInt64 = 0
+    /// The relay of calls.
+    package var calls = VoiceRelayFigures()
 
     mutating func add(_ other: Self) {
         sockets += other.sockets

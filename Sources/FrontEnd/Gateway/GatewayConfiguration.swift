@@ -17,6 +17,10 @@ package struct GatewayConfiguration: Sendable {
     package var staticFiles: [String: StaticFile] = [:]
     /// In a cluster, the files that name its nodes replace those of ``staticFiles``.
     package var clusterFiles: (@Sendable (_ nodeURLs: [String]) -> [String: StaticFile])?
+    /// Whether it relays the media of calls, or on a Magpie relay passes them on.
+    package var relaysCalls = false
+    /// A further port for them alone, by TCP and UDP.
+    package var callPort: (host: String, port: Int)?
     /// The Jitsi server on which clients open calls.
     package var jitsiURL: String?
     /// What people call the organisation's provider, if there is one.

@@ -22,7 +22,7 @@ package final class ServerCertificate: Sendable {
         configuration.cipherSuiteValues = [
             .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, .TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
         ]
-        configuration.applicationProtocols = ["http/1.1"]
+        configuration.applicationProtocols = ["http/1.1", "stun.turn"]
         let context = try NIOSSLContext(configuration: configuration)
         current.withLock { $0 = (context, chain.first) }
     }

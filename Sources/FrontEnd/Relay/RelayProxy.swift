@@ -71,6 +71,14 @@ package struct RelayProxy: Forwarder {
             seat: try seats.take(for: network, isStreamed: true), on: channel)
     }
 
+    /// The node checks the credentials, and closes a connection that shows none in time.
+    package func mediaTunnel(for network: String, on channel: any Channel) throws(ServiceError)
+        -> any ChannelHandler
+    {
+        Tunnel.make(
+            to: try linkedNode(), seat: try seats.take(for: network, isStreamed: true), on: channel)
+    }
+
     private func linkedNode() throws(ServiceError) -> UpstreamClient {
         guard let node = uplink.client else {
             throw ServiceError(

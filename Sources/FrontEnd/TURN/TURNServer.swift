@@ -60,6 +60,9 @@ package final class TURNServer {
         allocations[client]?.isConfirmed ?? false
     }
 
+    /// Whether the client has an allocation, or waits for one.
+    package func hasAllocation(_ client: TURNClient) -> Bool { allocations[client] != nil }
+
     /// Takes a datagram, or one packet of a connection as ``TURNFraming`` has found it.
     package func receive(
         _ packet: UnsafeRawBufferPointer, from client: TURNClient, nowMs: UInt64

@@ -23,6 +23,8 @@ struct Listener: Sendable {
         gateway.certificate = certificate?.shown
         gateway.plain = configuration.plainListen.map { (ListenAddress.here($0.host), $0.port) }
         gateway.rateFactor = configuration.isRateLimited ? configuration.rateFactor : nil
+        gateway.relaysCalls = configuration.offersCalls
+        gateway.callPort = configuration.callPort.map { (ListenAddress.here("::"), $0) }
         return gateway
     }
 

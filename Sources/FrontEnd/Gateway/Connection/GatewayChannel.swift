@@ -26,7 +26,10 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
 
     /// TCP_NOTSENT_LOWAT. Without it the system says only after a third of its buffer, which may be
     /// megabytes, that a slow client took something.
-    private static let unsentMark = NIOBSDSocket.Option(rawValue: 25)
+    static let unsentMark = NIOBSDSocket.Option(rawValue: 25)
+
+    /// The first byte of TLS. No request begins with it.
+    private static let tlsHandshake: UInt8 = 22
 
     private var configuration: GatewayConfiguration { reception.configuration }
 
@@ -47,8 +50,12 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
             try channel.syncOptions?.setOption(
                 .tcpOption(Self.unsentMark), value: configuration.kernelUnsentBytes)
             if let certificate = configuration.certificate {
-                let first = FirstByteHandler(timeout: configuration.headerTimeout) { isTLS in
-                    guard isTLS else {
+                let first = FirstByteHandler(timeout: configuration.headerTimeout) { bytes in
+                    if configuration.relaysCalls, spare == nil, TURNHandler.begins(bytes) {
+                        http.succeed(nil)
+                        return try TURNHandler.add(to: channel, reception)
+                    }
+                    guard bytes.readableBytesView.first == Self.tlsHandshake else {
                         return try PlainHandler.add(
                             to: channel, reception, port: channel.localAddress?.port)
                     }
@@ -90,6 +97,18 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
                 return removable
             }, becomeSocket: { http.succeed(nil) })
         try pipeline.addHandler(entrance)
+        guard configuration.relaysCalls, spare == nil else { return }
+        // Browsers name no protocol in the handshake, so the bytes decide behind TLS too. The
+        // entrance keeps the time meanwhile.
+        let first = FirstByteHandler(timeout: nil) { bytes in
+            guard TURNHandler.begins(bytes) else { return }
+            http.succeed(nil)
+            try TURNHandler.add(to: channel, reception, at: .before(encoder))
+            for handler: any RemovableChannelHandler in [entrance, decoder, encoder] {
+                pipeline.removeHandler(handler, promise: nil)
+            }
+        }
+        try pipeline.addHandler(first, position: .before(encoder))
     }
 
     /// Returns Hummingbird's channel, and the handlers before it.
@@ -124,22 +143,22 @@ extension GatewayConfiguration {
     }
 }
 
-/// Looks at the first byte of a connection: a TLS handshake begins with 22, no request does.
+/// Shows the first bytes of a connection to whoever adds the handlers for them, and leaves.
 private final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
 
-    private static let handshake: UInt8 = 22
-    private let timeout: TimeAmount
-    private let become: (_ isTLS: Bool) throws -> Void
+    private let timeout: TimeAmount?
+    private let become: (ByteBuffer) throws -> Void
     private var cut: Scheduled<Void>?
 
-    init(timeout: TimeAmount, become: @escaping (_ isTLS: Bool) throws -> Void) {
+    init(timeout: TimeAmount?, become: @escaping (ByteBuffer) throws -> Void) {
         self.timeout = timeout
         self.become = become
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
+        guard let timeout else { return }
         let channel = context.channel
         cut = context.eventLoop.scheduleTask(in: timeout) { channel.close(promise: nil) }
     }
@@ -147,9 +166,9 @@ private final class FirstByteHandler: ChannelInboundHandler, RemovableChannelHan
     func handlerRemoved(context: ChannelHandlerContext) { cut?.cancel() }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        guard let first = unwrapInboundIn(data).readableBytesView.first else { return }
+        guard unwrapInboundIn(data).readableBytes > 0 else { return }
         do {
-            try become(first == Self.handshake)
+            try become(unwrapInboundIn(data))
         } catch {
             context.close(promise: nil)
             return

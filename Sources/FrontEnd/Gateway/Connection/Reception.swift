@@ -24,10 +24,13 @@ final class Reception: Sendable {
         let nodeURLs: @Sendable () -> [String]
         /// Nil on a relay.
         let downloads: DownloadDesk?
+        /// Nil on a relay, and if calls are off.
+        let voiceRelay: VoiceRelay?
 
         init(
             _ back: Back, loops: SocketLoops, host: any EdgeHost, publicURL: String?,
-            downloads: DownloadDesk? = nil, nodeURLs: @escaping @Sendable () -> [String] = { [] }
+            downloads: DownloadDesk? = nil, voiceRelay: VoiceRelay? = nil,
+            nodeURLs: @escaping @Sendable () -> [String] = { [] }
         ) {
             self.back = back
             self.loops = loops
@@ -35,6 +38,7 @@ final class Reception: Sendable {
             self.publicURL = publicURL
             self.nodeURLs = nodeURLs
             self.downloads = downloads
+            self.voiceRelay = voiceRelay
         }
 
         var node: NodePorts? { if case .node(let node, _, _) = back { node } else { nil } }

@@ -9,6 +9,9 @@ package protocol Forwarder: Sendable {
     /// The handler that carries a bot's WebSocket to the node, for a client of some network.
     func tunnel(to target: String, for network: String, on channel: any Channel)
         throws(ServiceError) -> any ChannelHandler
+    /// The handler that carries a TURN connection to the node.
+    func mediaTunnel(for network: String, on channel: any Channel) throws(ServiceError)
+        -> any ChannelHandler
 }
 
 /// Who asks a relay.

@@ -75,6 +75,7 @@ struct NodeFigures {
         let ownLoad = nodes.first(where: \.isSelf)?.load ?? 0
         lines.text += LoadStatus.metrics(load, load: ownLoad, store: store)
         addRefusals(to: &lines)
+        addCalls(to: &lines)
         lines.count(
             "peer_frames_dropped_total",
             "Frames of other nodes dropped because the node could not keep up.",
@@ -103,6 +104,18 @@ struct NodeFigures {
     }
 
     /// What the limits refused, by what there was too much of.
+    private func addCalls(to lines: inout MetricLines) {
+        let relay = gateway.calls
+        lines.add("calls", "Calls that have an allocation at this node's relay.", relay.calls)
+        lines.add("call_allocations", "TURN allocations of those calls.", relay.allocations)
+        lines.count("call_packets_total", "Packets that the relay has passed on.", relay.packets)
+        lines.count("call_bytes_total", "Bytes of those.", relay.bytes)
+        lines.count(
+            "call_dropped_total", "Packets beyond a rate, or for a slow receiver.", relay.dropped)
+        lines.count(
+            "call_refused_total", "Refused TURN requests and malformed packets.", relay.refused)
+    }
+
     private func addRefusals(to lines: inout MetricLines) {
         lines.start("refused_total", "Requests and connections refused by a limit.", "counter")
         let atGateway = [
