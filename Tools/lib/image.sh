@@ -86,7 +86,7 @@ image_configuration() {
     "Cmd": ["serve"],
     "Env": ["PATH=/usr/bin", "MAGPIE_DATA=/var/lib/magpie", "MAGPIE_LISTEN=:8080"],
     "WorkingDir": "/",
-    "ExposedPorts": {"8080/tcp": {}},
+    "ExposedPorts": {"8080/tcp": {}, "8080/udp": {}},
     "Volumes": {"/var/lib/magpie": {}},
     "StopSignal": "SIGTERM",
     "Healthcheck": {

@@ -30,7 +30,7 @@ x-settings: &settings
 services:
   node1:
     <<: *node
-    ports: ["127.0.0.1:8081:8080"]
+    ports: ["127.0.0.1:8081:8080", "127.0.0.1:8081:8080/udp"]
     volumes: ["node1:/var/lib/magpie", "tmp:/tmp"]
     environment:
       <<: *settings
@@ -47,7 +47,7 @@ services:
 
   node2:
     <<: *node
-    ports: ["127.0.0.1:8082:8080"]
+    ports: ["127.0.0.1:8082:8080", "127.0.0.1:8082:8080/udp"]
     volumes: ["node2:/var/lib/magpie", "tmp:/tmp"]
     environment:
       <<: *settings
@@ -64,7 +64,7 @@ services:
 
   node3:
     <<: *node
-    ports: ["127.0.0.1:8083:8080"]
+    ports: ["127.0.0.1:8083:8080", "127.0.0.1:8083:8080/udp"]
     volumes: ["node3:/var/lib/magpie", "tmp:/tmp"]
     environment:
       <<: *settings

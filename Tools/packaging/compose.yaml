@@ -21,7 +21,7 @@ services:
       interval: 15s
       timeout: 10s
       start_period: 5m
-    ports: ["127.0.0.1:8080:8080"]
+    ports: ["127.0.0.1:8080:8080", "127.0.0.1:8080:8080/udp"]
     # A large import sorts its messages in /tmp.
     volumes: ["data:/var/lib/magpie", "backups:/var/backups/magpie", "tmp:/tmp"]
     environment:

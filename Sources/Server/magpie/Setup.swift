@@ -297,8 +297,11 @@ private struct Launch {
                 """
                 The server waits for your proxy at \(access.url).
                 What to write into its configuration: /usr/share/doc/magpie/operate/proxies.md
+                Calls need a port that bypasses it: /usr/share/doc/magpie/operate/calls.md
 
                 """)
+        } else {
+            say("calls sound best if firewalls also let UDP port 443 through")
         }
         guard status != 409 else {
             print(
