@@ -33,6 +33,14 @@ struct GoldenLineTests {
         """#,
         #"{"id":"5p","pin":{"conversation":"\#(c)","target":"5","cid":"\#(cid)","remove":true}}"#,
         #"""
+        {"id":"5c","send":{"conversation":"\#(c)","cid":"\#(cid)","text":"Call",\#
+        "call":{"rings":true,"video":true}}}
+        """#,
+        #"""
+        {"id":"5e","endCall":{"conversation":"\#(c)","target":"5","cid":"\#(cid)",\#
+        "end":{"lengthMs":"7","participants":["\#(p)"]}}}
+        """#,
+        #"""
         {"id":"6","mark":{"marks":[{"conversation":"\#(c)","delivered":"0"},{\#
         "conversation":"\#(c)","read":"18446744073709551615"}]}}
         """#,

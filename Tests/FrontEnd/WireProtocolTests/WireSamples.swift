@@ -48,6 +48,19 @@ enum WireSamples {
         ClientFrame(
             id: "5p", body: .message(.pin(conversation, target: 5, cid: cid, isRemoved: true))),
         ClientFrame(
+            id: "5c",
+            body: .message(
+                .send(
+                    .conversation(conversation), cid: cid,
+                    content: MessageContent(
+                        text: "Call", call: VoiceCall(rings: true, hasVideo: true))))),
+        ClientFrame(
+            id: "5e",
+            body: .message(
+                MessageRequest(
+                    .conversation(conversation), cid: cid,
+                    .annotate(5, .callEnd(VoiceCallEnd(lengthMs: 7, participants: [peer])))))),
+        ClientFrame(
             id: "6",
             body: .mark([
                 MarkRequest(conversation: conversation, delivered: 0, read: nil),
