@@ -26,7 +26,16 @@ package enum Samples {
             + encryptionCommands + [.user(.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)]))]
             + programCommands + catchingUpCommands.map(Command.people) + splitCommands
             + secondFactorCommands.map(Command.people) + threadCommands + secretCommands
-            + [.people(.setAvailability(id(1), availability))]
+            + [.people(.setAvailability(id(1), availability))] + callCommands
+    }
+
+    private static var callCommands: [Command] {
+        let changes: [MessageChange] = [
+            .send(MessageContent(text: "hi", call: VoiceCall(rings: true, hasVideo: true))),
+            .annotate(300, .callEnd(VoiceCallEnd(lengthMs: 300, participants: [id(2)]))),
+        ]
+        let author = Author(user: id(1), cid: id(6))
+        return changes.map { .message(in: id(5), peer: nil, by: author, $0) }
     }
 
     private static var availability: Availability {
