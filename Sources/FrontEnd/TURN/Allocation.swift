@@ -39,6 +39,8 @@ final class Allocation {
     var permittedUntilMs: UInt64 = 0
     var channels: [Channel] = []
     var requests = Budget()
+    /// Numbers the transactions of Data indications.
+    var receivedPackets: UInt64 = 0
 
     init(
         client: TURNClient, port: UInt16, username: String, key: [UInt8], room: Room, owner: Owner,

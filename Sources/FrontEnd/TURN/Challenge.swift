@@ -4,15 +4,16 @@ import Secrets
 /// The demand for long-term credentials, with nonces that need no memory.
 ///
 /// Over UDP a nonce proves that the client receives what is sent to its address. A connection has
-/// proved that already, so any nonce will do there. That lets one server make the demand and pass
-/// the connection on to another: Chromium gives up if its second Allocate meets a stale nonce.
+/// proved that already, so all connections get the same one. That lets one server make the demand
+/// and pass the connection on to another: Chromium gives up if an Allocate meets a stale nonce.
 struct Challenge {
     static let realm: String = "magpie"
+    static let streamNonce: String = "stream"
 
     let secret: [UInt8]
 
     static func answer(
-        to request: STUNMessage, _ failure: STUNWriter.Failure, nonce: String = "stream"
+        to request: STUNMessage, _ failure: STUNWriter.Failure, nonce: String = streamNonce
     ) -> [UInt8] {
         var answer = STUNWriter(answering: request)
         answer.fail(failure)
@@ -31,7 +32,7 @@ struct Challenge {
 
     /// A nonce holds in the hour in which it was made, and in the next.
     func accepts(_ given: String, from client: TURNClient, nowMs: UInt64) -> Bool {
-        guard case .udp(let address) = client else { return true }
+        guard case .udp(let address) = client else { return given == Self.streamNonce }
         return [nowMs / 3_600_000, nowMs / 3_600_000 &- 1].contains {
             HMAC.isEqual(Array(given.utf8), Array(nonce(address, hour: $0).utf8))
         }

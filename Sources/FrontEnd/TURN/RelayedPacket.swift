@@ -6,6 +6,9 @@ package struct RelayedPacket: Sendable {
         case indication(fromPort: UInt16, number: UInt64)
     }
 
+    /// What fits a packet with either header.
+    static let maxPayloadBytes: Int = TURNFraming.maxPacketBytes - 36
+
     package let receiver: TURNClient
     /// Where the data lies in the packet that came.
     package let payload: Range<Int>

@@ -17,12 +17,11 @@ struct STUNWriter {
         case insufficientCapacity = 508
     }
 
-    let transaction: UInt128
     private let hasFingerprint: Bool
     private var bytes: [UInt8]
 
     init(type: UInt16, transaction: UInt128, hasFingerprint: Bool) {
-        (self.transaction, self.hasFingerprint) = (transaction, hasFingerprint)
+        self.hasFingerprint = hasFingerprint
         bytes = type.bigEndianBytes + [0, 0] + transaction.bigEndianBytes
     }
 
@@ -32,6 +31,8 @@ struct STUNWriter {
             type: request.type | 0x0100, transaction: request.transaction,
             hasFingerprint: request.hasFingerprint)
     }
+
+    var transaction: UInt128 { bytes.withUnsafeBytes { $0.number(UInt128.self, at: 4) } }
 
     /// The error has no phrase, which keeps answers to strangers short.
     mutating func fail(_ failure: Failure) {

@@ -5,5 +5,6 @@ package enum TURNClient: Hashable, Sendable {
     /// A connection by TCP or TLS, under a number that the caller never uses again.
     case stream(UInt64)
 
-    var isStream: Bool { if case .stream = self { true } else { false } }
+    /// Whether it is a connection.
+    package var isStream: Bool { if case .stream = self { true } else { false } }
 }

@@ -138,6 +138,7 @@ package final class TURNServer {
         _ payload: Range<Int>, from sender: Allocation?, toPort port: UInt16?, nowMs: UInt64
     ) -> Step {
         guard let sender, let port, let receiver = sender.room.members[port],
+            payload.count <= RelayedPacket.maxPayloadBytes,
             nowMs < min(sender.permittedUntilMs, receiver.permittedUntilMs)
         else {
             counters.undeliverablePackets += 1
@@ -150,10 +151,11 @@ package final class TURNServer {
         else { return limited() }
         counters.relayedPackets += 1
         counters.relayedBytes += payload.count
+        receiver.receivedPackets += 1
         let channel = receiver.channels.first { $0.peerPort == sender.port && nowMs < $0.untilMs }
         let header: RelayedPacket.Header =
             channel.map { .channel($0.number) }
-            ?? .indication(fromPort: sender.port, number: UInt64(counters.relayedPackets))
+            ?? .indication(fromPort: sender.port, number: receiver.receivedPackets)
         return .relay(RelayedPacket(receiver: receiver.client, payload: payload, header: header))
     }
 
@@ -169,7 +171,7 @@ package final class TURNServer {
             case .stream(let number): 256 + Int(number % 256)
             // One subscriber has a whole /64 of IPv6.
             case .udp(let address):
-                KeyedHash.of(UInt64(address.ip >> 64), UInt64(address.ipv4 ?? 0)) & 255
+                KeyedHash.of(address.high, UInt64(address.ipv4 ?? 0)) & 255
             }
         return strangers[slot].take(1, perSecond: rate, nowMs: nowMs)
     }

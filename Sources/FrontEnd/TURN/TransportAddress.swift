@@ -1,7 +1,8 @@
 /// An IP address and a port.
 package struct TransportAddress: Hashable, Sendable {
-    /// The address as IPv6 has it, which maps one of IPv4 to `::ffff:a.b.c.d`.
-    package let ip: UInt128
+    // Swift 6.3 misaligns a `UInt128` in the payload of an enum, and the program crashes.
+    let high: UInt64
+    let low: UInt64
     package let port: UInt16
 
     /// The first byte of the address is the most significant one of `ipv4`.
@@ -11,11 +12,14 @@ package struct TransportAddress: Hashable, Sendable {
 
     /// The first byte of the address is the most significant one of `ipv6`.
     package init(ipv6: UInt128, port: UInt16) {
-        (ip, self.port) = (ipv6, port)
+        (high, low, self.port) = (UInt64(ipv6 >> 64), UInt64(truncatingIfNeeded: ipv6), port)
     }
 
+    /// The address as IPv6 has it, which maps one of IPv4 to `::ffff:a.b.c.d`.
+    var ip: UInt128 { UInt128(high) << 64 | UInt128(low) }
+
     /// Nil for an address of IPv6.
-    package var ipv4: UInt32? { ip >> 32 == 0xFFFF ? UInt32(truncatingIfNeeded: ip) : nil }
+    var ipv4: UInt32? { high == 0 && low >> 32 == 0xFFFF ? UInt32(truncatingIfNeeded: low) : nil }
 
     /// The made-up address of all allocations: 192.0.2.1, which RFC 5737 keeps out of networks.
     static var relayedIP: UInt32 { 0xC000_0201 }
