@@ -438,6 +438,7 @@ folder(
 folder(
     "Tests/FrontEnd",
     tests("WebSocketCodec", ["Bytes", nioCore]),
+    tests("TURN", ["Bytes", "Fuzz", "CAllocationCount"]),
     tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", "Fuzz", protobuf]),
     tests("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session"]),
     tests("RelayCache", ["Bytes", "Platform", "ChatModel", "Simulation"]),
@@ -514,8 +515,7 @@ folder(
             "BlobStore", "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel",
             "ChatEngine", "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy",
             "Backup", "FanOut", "Session", "WireProtocol", "RelayLink", "EncryptionCore",
-            "NodeCore",
-            "TestSupport",
+            "CZlib", "Secrets", "TURN", "NodeCore", "TestSupport",
         ]),
     // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
     // program but `magpie`, whose mimalloc would meet the `malloc` of CAllocationCount.

@@ -100,6 +100,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case roster
     /// The text of a message, in Magpie's markup or another program's.
     case markup
+    /// A packet for the relay of calls, as it is or signed.
+    case turn
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -158,6 +160,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .content: FuzzContent.content(input)
         case .fieldBlock: FuzzFieldBlock.run(input)
         case .volumeIndex: FuzzVolumeIndex.run(input)
+        case .turn: FuzzTURN.run(input)
         }
     }
 
@@ -209,6 +212,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .content: FuzzContent.seeds
         case .fieldBlock: FuzzFieldBlock.seeds
         case .volumeIndex: FuzzVolumeIndex.seeds
+        case .turn: FuzzTURN.seeds
         }
     }
 
