@@ -68,7 +68,7 @@ export class Bar {
     this.#dialog.onclose = () => this.#dialog.open || this.#shrink();
     // Of the open dialogs, the last one in the page counts as the topmost.
     $("chat").after(this.#stage.voices, this.#dialog);
-    $("chat").before(this.#node);
+    $("banner").after(this.#node);
     document.addEventListener("visibilitychange", this.#onVisible);
     this.#stayAwake();
     this.paint();
@@ -107,6 +107,7 @@ export class Bar {
     ];
     say(this.#title, store.titleOf(store.at(conversation)));
     say(this.#state, states[state]);
+    this.#state.className = state === "connected" ? "unseen" : ""; // The running time shows it.
     say(this.#warning, warnings.filter(Boolean).join(" "));
     dress(microphone, this.#isHeard ? "mic" : "mic-off", this.#isHeard);
     dress(camera, local.hasCamera ? "call" : "camera-off", Boolean(local.hasCamera));
@@ -132,7 +133,7 @@ export class Bar {
   #paintLength() {
     const { startedMs, state } = this.call;
     const seconds = Math.max(0, Date.now() - startedMs) / 1000;
-    say(this.#length, state === "connected" && startedMs && ` · ${lengthOf(seconds)}`);
+    say(this.#length, state === "connected" && startedMs && lengthOf(seconds));
   }
 
   #enlarge() {
@@ -147,7 +148,7 @@ export class Bar {
     if (this.#node.parentNode !== this.#dialog) return;
     const hadFocus = this.#dialog.open || document.activeElement === document.body;
     this.#dialog.close();
-    $("chat").before(this.#node);
+    $("banner").after(this.#node);
     if (hadFocus) this.#controls.size.focus();
     this.paint();
   }

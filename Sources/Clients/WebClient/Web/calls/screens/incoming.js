@@ -1,4 +1,5 @@
-// The calls that ring, at the top of the page. They cover nothing, and the page stays usable.
+// The calls that ring, above the conversations, which stay usable. They come below this tab's own
+// call, so that "Accept" never takes the place of "Hang up".
 import { taggedName } from "../../data/users.js";
 import { avatar, button, caption } from "../../parts/controls.js";
 import { openDialogs } from "../../parts/dialog.js";
@@ -48,7 +49,7 @@ export class Incoming {
     const dialog = openDialogs().at(-1);
     if (this.#node.parentNode === (dialog ?? $("stage"))) return;
     if (dialog) dialog.append(this.#node);
-    else $("stage").prepend(this.#node);
+    else $("chat").before(this.#node);
   }
 
   #part(entry) {
