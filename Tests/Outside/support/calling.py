@@ -100,6 +100,7 @@ def steer(page: Page, way: Way = "direct") -> None:
 
 def sign_in(tabs: Tabs, person: Person, way: Way = "direct", *, phone: bool = False) -> Page:
     """A new tab in which somebody is signed in and ready for calls."""
+    tabs.expected.append("status of 404")  # A signal may be under way when its call ends.
     page = tabs.open(person.site.url, phone=phone)
     steer(page, way)
     enter(page, person.name)

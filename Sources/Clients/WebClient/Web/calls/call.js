@@ -13,7 +13,7 @@
 //   refused     The user may no longer be in it.
 //   noPath      The browsers have found no way to each other.
 //   noReply     The other browser has not taken part in connecting.
-import { isPassing, Problem, uuid } from "../data/api.js";
+import { uuid } from "../data/api.js";
 import { number } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { t } from "../parts/words.js";
@@ -67,7 +67,7 @@ async function begin(store, conversation, hasVideo, enter) {
     await enter(call);
   } catch (error) {
     call.capture.close();
-    throw error instanceof Problem ? failure(reasonOf(error), error) : error;
+    throw reasonOf(error) ? failure(reasonOf(error), error) : error;
   } finally {
     isBeginning = false;
   }
@@ -76,9 +76,11 @@ async function begin(store, conversation, hasVideo, enter) {
   return call;
 }
 
+// Other refusals keep their own words.
 function reasonOf(problem) {
-  if (problem.reason === "call_ended" || problem.code === "gone") return "ended";
-  return isPassing(problem) && problem.code !== "rate_limited" ? "offline" : "refused";
+  if (problem.reason === "call_over") return "ended";
+  if ([401, 403, 404].includes(problem.status)) return "refused";
+  if (["offline", "unavailable", "no_quorum"].includes(problem.code)) return "offline";
 }
 
 // Emits "change".
@@ -169,7 +171,6 @@ export class Call extends EventTarget {
       target.addEventListener(type, listener, { signal: this.listening.signal });
     on(roster, "change", () => this.update());
     on(roster, "peer", ({ detail }) => this.isAbout(detail) && mesh.take(detail));
-    on(store.link, "frame", ({ detail }) => this.takeEntry(detail.entry));
     on(store.link, "ready", () => this.renew());
     on(store.link, "denied", () => this.end("refused"));
     on(globalThis, "online", () => mesh.restart());
@@ -205,14 +206,12 @@ export class Call extends EventTarget {
 
   // The conversation's other calls that have room, as {seq, size}. The largest and oldest is first.
   otherCalls() {
-    const { roster, conversation, store } = this;
+    const { roster, conversation } = this;
     const seqs = new Set(roster.wordsIn(conversation).map(({ seq }) => seq));
     const sizeOf = (seq) =>
       roster.devicesIn(conversation, seq).filter((one) => this.isOther(one)).length;
     return [...seqs]
-      .filter(
-        (seq) => seq !== this.seq && !store.at(conversation).history.find(seq)?.message?.call?.end,
-      )
+      .filter((seq) => seq !== this.seq)
       .map((seq) => ({ seq, size: sizeOf(seq) }))
       .filter(({ size }) => size > 0 && size < PARTICIPANTS_MAX)
       .sort((a, b) => b.size - a.size || a.seq - b.seq);
@@ -249,8 +248,9 @@ export class Call extends EventTarget {
       if (isCurrent()) mesh.takeSeat(seat, asked);
     } catch (error) {
       ignoreExpected(error);
-      if (isCurrent() && [401, 403, 404, 410].includes(error.status))
-        this.end(reasonOf(error) === "ended" ? this.whyOthersEnded : "refused");
+      const reason = isCurrent() && reasonOf(error);
+      if (reason === "ended") this.roster.noteEnd(this.conversation, seq);
+      if (reason === "refused") this.end(reason);
     }
     this.isAsking = false;
     const isUrgent = this.peers.some(({ state }) => state === "reconnecting");
@@ -259,14 +259,10 @@ export class Call extends EventTarget {
     this.update();
   }
 
-  takeEntry(entry) {
-    const seq = number(entry?.callEnded?.target);
-    if (this.isAbout({ ...entry, seq })) this.end(this.whyOthersEnded, { isOver: true });
-  }
-
   // Draws the consequences of any change.
   update() {
     if (this.state === "ended") return;
+    if (this.isOver) return this.end(this.state === "ringing" ? "declined" : "ended");
     const { mesh, capture, others } = this;
     const words = this.roster.wordsIn(this.conversation).filter((one) => this.isAbout(one));
     if (words.some((one) => !this.isOther(one) && one.joinedMs > this.joinedMs))
@@ -335,8 +331,8 @@ export class Call extends EventTarget {
 
   // ---- the end ----
 
-  get whyOthersEnded() {
-    return this.state === "ringing" ? "declined" : "ended";
+  get isOver() {
+    return this.roster.isOver(this.conversation, this.seq);
   }
 
   get whyUnconnected() {
@@ -351,7 +347,7 @@ export class Call extends EventTarget {
     postSignal(this.store, this, left, { keepalive: true }).catch(ignoreExpected);
   }
 
-  end(reason, { isOver, isReplaced } = {}) {
+  end(reason, { isReplaced } = {}) {
     if (this.state === "ended") return;
     const remaining = new Set([...this.peers, ...this.others].map(nameOf)).size;
     Object.assign(this, { state: "ended", reason });
@@ -360,9 +356,9 @@ export class Call extends EventTarget {
     for (const timer of Object.values(this.timers)) clearTimeout(timer);
     this.mesh.close();
     this.capture.close();
-    if (!isReplaced && reason !== "refused") {
-      if (!isOver) this.sayLeft(reason);
-      if (!isOver && reason !== "full") this.writeEnd(remaining);
+    if (!isReplaced && !this.isOver && reason !== "refused") {
+      this.sayLeft(reason);
+      if (reason !== "full") this.writeEnd(remaining);
     }
     this.dispatchEvent(new Event("change"));
   }

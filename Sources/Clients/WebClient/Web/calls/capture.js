@@ -28,6 +28,7 @@ export class Capture {
   chosen = {}; // kind → the id of the device
   turns = { audio: 0, video: 0, screen: 0 }; // Of two requests for a kind, the later one counts.
   isMuted = false;
+  isClosed = false;
   stream;
   screen = null;
   onChange = () => {};
@@ -45,7 +46,7 @@ export class Capture {
     const { audio, video, screen } = this.tracks;
     return {
       isMuted: this.isMuted,
-      isMicrophoneLost: !audio || audio.muted,
+      isMicrophoneLost: !audio || Boolean(audio.muted),
       hasCamera: Boolean(video) && !video.muted,
       hasScreen: Boolean(screen),
     };
@@ -93,7 +94,7 @@ export class Capture {
     try {
       [track] = await tracksOf(kind === "audio" ? kind : "video", request);
     } finally {
-      if (turn === this.turns[kind]) this.put(kind, track);
+      if (turn === this.turns[kind] && !this.isClosed) this.put(kind, track);
       else track?.stop();
     }
   }
@@ -125,6 +126,7 @@ export class Capture {
   }
 
   close() {
+    this.isClosed = true;
     this.onChange = () => {};
     for (const kind of Object.keys(this.tracks)) this.stop(kind);
   }

@@ -7,13 +7,14 @@
 //   peer      It goes to one device; see peer.js.
 //
 // Emits "change", and "peer" with {conversation, seq, user, device, signal}.
+import { targetOf } from "../data/entry.js";
 import { ignoreExpected } from "../data/failure.js";
 import { postEnd, postSignal } from "./requests.js";
 import { unseal } from "./sealing.js";
 
 export const HERE_MS = 3000;
 const SILENCE_MS = 10_000;
-const ANSWERS_KEPT = 100;
+const CALLS_KEPT = 100;
 const DECLINE_AGAIN_MS = [1000, 4000];
 
 const keyOf = (...parts) => parts.join(" ");
@@ -24,17 +25,25 @@ class Roster extends EventTarget {
   // The last word of each device in each call. A `left` stays, so that no late `here` undoes it.
   heard = new Map();
   answered = new Set();
+  over = new Set();
 
   constructor(store) {
     super();
     this.store = store;
+    // After a restore, the same seqs name other calls.
+    store.addEventListener("restored", () => {
+      for (const calls of [this.answered, this.over]) calls.clear();
+    });
     store.addEventListener("signal", ({ detail }) => this.take(detail).catch(ignoreExpected));
+    store.link.addEventListener("frame", ({ detail: { entry } }) => {
+      if (entry?.callEnded) this.noteEnd(entry.conversation, targetOf(entry));
+    });
   }
 
   // The last words in a conversation's calls, from those who joined first to those who joined last.
   wordsIn(conversation) {
     return [...this.heard.values()]
-      .filter((one) => one.conversation === conversation)
+      .filter((one) => one.conversation === conversation && !this.isOver(conversation, one.seq))
       .sort((a, b) => a.joinedMs - b.joinedMs || (nameOf(a) < nameOf(b) ? -1 : 1));
   }
 
@@ -51,10 +60,21 @@ class Roster extends EventTarget {
     return this.answered.has(keyOf(conversation, seq));
   }
 
+  isOver(conversation, seq) {
+    return this.over.has(keyOf(conversation, seq));
+  }
+
   noteAnswer(conversation, seq) {
-    if (this.isAnswered(conversation, seq)) return;
-    this.answered.add(keyOf(conversation, seq));
-    if (this.answered.size > ANSWERS_KEPT) this.answered.delete([...this.answered][0]);
+    this.note(this.answered, keyOf(conversation, seq));
+  }
+  noteEnd(conversation, seq) {
+    this.note(this.over, keyOf(conversation, seq));
+  }
+
+  note(calls, key) {
+    if (calls.has(key)) return;
+    calls.add(key);
+    if (calls.size > CALLS_KEPT) calls.delete([...calls][0]);
     this.dispatchEvent(new Event("change"));
   }
 
@@ -62,13 +82,13 @@ class Roster extends EventTarget {
     const { store } = this;
     const call = { conversation, seq };
     // Another device of the user's may have accepted a moment ago.
-    const isOver = !store.at(conversation).isGroup && !this.isAnswered(conversation, seq);
+    const isLast = !store.at(conversation).isGroup && !this.isAnswered(conversation, seq);
     const caller = store.at(conversation).peer;
     this.noteAnswer(conversation, seq);
     const tell = () =>
       postSignal(store, call, { kind: "declined" }, { toSelf: true }).catch(ignoreExpected);
     // The end of a call stops all ringing by itself.
-    if (isOver) return postEnd(store, call, [caller]).catch(ignoreExpected);
+    if (isLast) return postEnd(store, call, [caller]).catch(ignoreExpected);
     for (const afterMs of DECLINE_AGAIN_MS) setTimeout(tell, afterMs);
     await tell();
   }
