@@ -286,9 +286,11 @@ def test_without_calls_there_is_no_relay(serve: Serve) -> None:
     port = free_port()
     server = serve("--calls", "off", "--call-port", str(port))
     for place, way in ((server.port, "udp"), (port, "udp"), (port, "tcp")):
-        with pytest.raises(ConnectionRefusedError):
-            with TurnClient(("127.0.0.1", place), transport=way) as client:
-                client.binding()
+        with (
+            pytest.raises(ConnectionRefusedError),
+            TurnClient(("127.0.0.1", place), transport=way) as client,
+        ):
+            client.binding()
     with socket.create_connection(address(server.url), 20) as connection:
         connection.sendall(encode(ALLOCATE, {}))
         assert connection.recv(100).startswith(b"HTTP/1.1 400")
