@@ -1,6 +1,7 @@
 import Glibc
 import NIOCore
 import NIOPosix
+import Synchronization
 
 /// A UDP port with a thread of its own, which sleeps in the call that receives.
 ///
@@ -23,6 +24,8 @@ final class DatagramSocket: Sendable {
     private let descriptor: Int32
     private let isIPv6: Bool
     private let thread = NIOThreadPool(numberOfThreads: 1)
+    /// Packets still arrive after a shutdown, so a flood would keep the thread from seeing it.
+    private let isStopped = Atomic(false)
 
     /// Binds the address, or throws an `IOError`.
     init(_ address: SocketAddress) throws {
@@ -54,12 +57,13 @@ final class DatagramSocket: Sendable {
             let buffer = UnsafeMutableRawBufferPointer.allocate(
                 byteCount: Self.packetBytesMax, alignment: 8)
             defer { buffer.deallocate() }
-            while receive(into: buffer, take) {}
+            while !isStopped.load(ordering: .relaxed), receive(into: buffer, take) {}
         }
     }
 
     /// Returns when the thread has ended.
     func stop() async {
+        isStopped.store(true, ordering: .relaxed)
         // Linux answers that the socket is not connected, and wakes its reader all the same.
         shutdown(descriptor, Int32(SHUT_RDWR))
         try? await thread.shutdownGracefully()
