@@ -6,6 +6,7 @@ import { ignoreExpected } from "../../data/failure.js";
 import { taggedName } from "../../data/users.js";
 import { cover, go } from "../../parts/address.js";
 import { button } from "../../parts/controls.js";
+import { toast } from "../../parts/dialog.js";
 import { $, el, icon, refill, say } from "../../parts/dom.js";
 import { lengthOf } from "../../parts/times.js";
 import { t } from "../../parts/words.js";
@@ -16,6 +17,13 @@ import { Stage } from "./stage.js";
 function control(label, run, kind = "icon") {
   return button({ class: kind, ariaLabel: label, title: label }, () => attemptInCall(run));
 }
+
+// Whoever closes the browser's question has made no mistake, but the system's refusal looks the same.
+const switchScreen = (call) =>
+  call.setScreen(!call.local.screen).catch((error) => {
+    ignoreExpected(error, "InvalidStateError");
+    toast(t("screenNotShared"), "screen");
+  });
 
 function dress(node, symbol, isOn) {
   refill(node, symbol, () => [icon(symbol)]);
@@ -47,7 +55,7 @@ export class Bar {
     this.#controls = {
       microphone: control(t("microphone"), () => call.setMicrophone(!this.#isHeard)),
       camera: control(t("camera"), () => call.setCamera(!call.local.hasCamera)),
-      screen: control(t("shareScreen"), () => call.setScreen(!call.local.screen)),
+      screen: control(t("shareScreen"), () => switchScreen(call)),
       devices: control(t("devices"), () => chooseDevices(call, this.#stage)),
       size: control(t("enlarge"), () => (this.#dialog.open ? this.#shrink() : this.#enlarge())),
       end: control(t("hangUp"), () => call.hangUp(), "btn no"),
