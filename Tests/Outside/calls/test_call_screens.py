@@ -207,6 +207,7 @@ def test_the_notification_of_a_ring_stands_apart_until_the_call_is_missed(
 ) -> None:
     """The page and a push show the same one, which no message replaces."""
     ada, ben, room = acquainted(site)
+    tabs.expected.append("does not support the Push API")
     page = sign_in(tabs, ben)
     page.context.grant_permissions(["notifications"])
     has_its_files(page)
