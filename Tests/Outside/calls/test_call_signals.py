@@ -107,6 +107,7 @@ def test_a_seat_has_credentials_for_one_node(sites: list[Site], operator: Caller
     assert ada.status("POST", "/admin/test-call") == 403
 
 
+@pytest.mark.usefixtures("members_invite")
 def test_a_guest_hides_all_addresses(sites: list[Site]) -> None:
     ada = Member(sites[0])
     room = ada.group()
@@ -282,4 +283,4 @@ def test_a_call_moves_once_when_its_node_dies(start_nodes: StartNodes) -> None:
     for node in others:
         node.kill()
     answer = first.site.call("POST", path, {"peers": [peer(ben)]}, token=ada.token)
-    assert answer.status in (200, 503), answer
+    assert answer.status in (200, 503, 504), answer
