@@ -41,6 +41,26 @@ test("Hanging up ends a call of two, writes its end and frees the devices", asyn
   assert.equal(exchange.signals.length, count);
 });
 
+test("Somebody who is blocked in a group does not end the call for the others", async () => {
+  const exchange = new Exchange();
+  exchange.delaysOf = ({ from }, user) => (["ab", "ba"].includes(from + user) ? [] : [10]);
+  const [a, b, c] = await exchange.gather(3);
+  assert.deepEqual(usersOf(b), ["c"]);
+  b.hangUp();
+  await pass(10_000);
+  assert.equal(exchange.calls[0].end, undefined);
+  assertMeshed([a, c]);
+});
+
+test("The last two of a group write the end even if they leave at the same moment", async () => {
+  for (const reason of ["hungUp", "noPath"]) {
+    const exchange = new Exchange();
+    for (const call of await exchange.gather(2)) call.end(reason);
+    await pass(3500);
+    assert.deepEqual(exchange.calls[0].end.participants.sort(), ["a", "b"]);
+  }
+});
+
 test("The end names those who left before the last ones came", async () => {
   const exchange = new Exchange();
   const [a, b, c] = await exchange.gather(3);

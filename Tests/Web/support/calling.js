@@ -89,7 +89,7 @@ export class Exchange {
   removed = new Set();
   isRelayOnly = false;
   node = "";
-  delaysOf = () => [10]; // A signal arrives at a tab after each of these.
+  delaysOf = () => [10]; // Given a signal and a user, it says when the signal arrives at their tabs.
 
   constructor({ isGroup = true, hasPath = true } = {}) {
     this.isGroup = isGroup;
@@ -170,7 +170,7 @@ export class Exchange {
     this.signals.push(signal);
     for (const { user, store } of this.tabs) {
       if (!store.link.isReady || this.removed.has(user) || (only && only !== user)) continue;
-      for (const afterMs of this.delaysOf(signal))
+      for (const afterMs of this.delaysOf(signal, user))
         setTimeout(() => store.dispatchEvent(new CustomEvent("signal", { detail })), afterMs);
     }
   }

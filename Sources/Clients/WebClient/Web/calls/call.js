@@ -363,8 +363,8 @@ export class Call extends EventTarget {
     this.dispatchEvent(new Event("change"));
   }
 
-  // The last but one writes the end too, since the last may be leaving at the same moment. If even
-  // more do, each finds the call empty a little later.
+  // In a group, whoever remains may be talking to somebody whom a block hides from this user. If
+  // the last ones leave at the same moment, each finds the call empty a little later.
   writeEnd(remaining) {
     const { store, mesh, startedMs } = this;
     const isDirect = !store.at(this.conversation).isGroup;
@@ -374,7 +374,7 @@ export class Call extends EventTarget {
     const lengthMs = startedMs ? this.serverMs - mesh.beganMs : 0;
     const write = () => postEnd(store, this, participants, lengthMs).catch(ignoreExpected);
     const isEmpty = () => store.link.isReady && !this.others.length && !active?.isAbout(this);
-    if (remaining <= (startedMs || isDirect ? 1 : 0)) write();
-    else if (this.reason === "hungUp") setTimeout(() => isEmpty() && write(), HERE_MS);
+    if (remaining <= (isDirect ? 1 : 0)) write();
+    else if (this.reason !== "offline") setTimeout(() => isEmpty() && write(), HERE_MS);
   }
 }
