@@ -152,6 +152,24 @@ def test_a_block_parts_two_people(sites: list[Site]) -> None:
             assert heard(live) == b"from Eve"
 
 
+def test_somebody_who_is_added_during_a_call_may_join(sites: list[Site]) -> None:
+    ada, ben = Member(sites[0]), Member(sites[1])
+    room = ada.group()
+    call, erased = Call(ada, room), Call(ada, room)
+    ada.add(room, ben)
+    assert call.seat(ben, ada)["peers"] == [peer(ada)]
+    call.await_peers(ada, [ben], [ben])
+    call.signal(ben, b"here")
+    entries = ben.get(f"/v1/conversations/{room}/entries")["entries"]
+    assert all(int(entry["seq"]) > erased.seq for entry in entries)
+    # The end is a change to the message, so it is left to those who may read that.
+    assert call.post(ben, "end", {"participants": [ben.id]}).status == 404
+    assert call.post(ada, "end", {"participants": [ada.id, ben.id]}).status < 300
+    ada.erase(room, erased.seq)
+    for over in (call, erased):
+        over.await_refusal(ben, 404)
+
+
 def test_only_a_call_that_goes_on_has_seats(sites: list[Site]) -> None:
     ada, ben = Member(sites[0]), Member(sites[1])
     room = ada.group(ben)

@@ -15,7 +15,8 @@ package struct CallSeatQueries<View: RowView>: FeatureQueries {
         if member.program != nil { return .onlyPeople }
         // Only a direct conversation has a relation.
         if let block = try view.relation(id, of: peer.user)?.block { return block }
-        let page = try chat.page(of: id, asker: peer.user, anchor: .around(seq), limit: 1)
+        // Whoever was added during a call may join it, even if they may not read its message.
+        let page = try chat.page(of: id, after: max(seq, 1) - 1, limit: 1)
         return page?.entries.contains { $0.seq == seq && $0.isOpenCall } == true ? nil : .callIsOver
     }
 
