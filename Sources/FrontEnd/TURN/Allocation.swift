@@ -8,7 +8,7 @@ final class Allocation {
         init(name: String) { self.name = name }
     }
 
-    /// What the allocations of one owner in one room share.
+    /// What the allocations of one owner share.
     final class Owner {
         let name: String
         var allocations: Int = 0

@@ -4,19 +4,24 @@
 package enum TURNOpening: Equatable, Sendable {
     /// Send this, and look at the next packet.
     case answer([UInt8])
-    /// Give this packet and all later ones to the server of this username, which is not verified.
+    /// Give this packet and all later ones to the server of this username, which has signed it.
     case username(String)
+    /// Its credentials are wrong or expired. Let any server refuse it, and look at the next packet.
+    case unverified
     /// Close the connection.
     case malformed
 
     /// Reads one packet, as ``TURNFraming`` has found it.
-    package init(_ packet: UnsafeRawBufferPointer) {
+    package init(_ packet: UnsafeRawBufferPointer, accounts: (String) -> TURNAccount?) {
         guard let request = STUNMessage(packet), request.isRequest else {
             self = .malformed
             return
         }
-        self =
-            request.text(.username).map { .username($0) }
-            ?? .answer(Challenge.answer(to: request, .unauthenticated))
+        guard let username = request.text(.username) else {
+            self = .answer(Challenge.answer(to: request, .unauthenticated))
+            return
+        }
+        let isSigned = accounts(username)?.key(of: username).map { request.isSigned(with: $0) }
+        self = isSigned == true ? .username(username) : .unverified
     }
 }

@@ -33,6 +33,7 @@ package final class TURNServer {
     private var allocations: [TURNClient: Allocation] = [:]
     private var byUsername: [String: [Allocation]] = [:]
     private var rooms: [String: Allocation.Room] = [:]
+    private var owners: [String: Allocation.Owner] = [:]
     private var lastPort: UInt16 = 0
     private var bytes = Budget()
     /// Clients without an allocation share these by a hash, so forged senders take no memory. The
@@ -116,6 +117,7 @@ package final class TURNServer {
         guard let allocation = allocations.removeValue(forKey: client) else { return }
         let (room, username) = (allocation.room, allocation.username)
         allocation.owner.allocations -= 1
+        if allocation.owner.allocations == 0 { owners[allocation.owner.name] = nil }
         room.members[allocation.port] = nil
         if room.members.isEmpty { rooms[room.name] = nil }
         byUsername[username]?.removeAll { $0 === allocation }
@@ -236,10 +238,8 @@ package final class TURNServer {
         var signer: Signer?
         if let known = allocations[client], known.username == username {
             signer = Signer(username: username, key: known.key, account: nil)
-        } else if let account = accounts(username), !account.isExpired {
-            signer = STUNMessage.key(
-                username: username, realm: Challenge.realm, password: account.password
-            ).map { Signer(username: username, key: $0, account: account) }
+        } else if let account = accounts(username), let key = account.key(of: username) {
+            signer = Signer(username: username, key: key, account: account)
         }
         guard let signer, request.isSigned(with: signer.key) else {
             counters.refusedRequests += 1
@@ -263,9 +263,7 @@ package final class TURNServer {
             throw .unsupportedFamily
         }
         let room = rooms[account.room] ?? Allocation.Room(name: account.room)
-        let owner =
-            room.members.values.first { $0.owner.name == account.owner }?.owner
-            ?? Allocation.Owner(name: account.owner)
+        let owner = owners[account.owner] ?? Allocation.Owner(name: account.owner)
         guard owner.allocations < limits.allocationsPerOwner,
             room.members.count < limits.allocationsPerRoom
         else { throw .quotaReached }
@@ -276,6 +274,7 @@ package final class TURNServer {
             client: client, port: lastPort, username: signer.username, key: signer.key, room: room,
             owner: owner, answer: STUNWriter(answering: request), nowMs: nowMs)
         owner.allocations += 1
+        owners[owner.name] = owner
         room.members[lastPort] = allocation
         rooms[room.name] = room
         allocations[client] = allocation

@@ -126,12 +126,19 @@ extension TURNCaller {
     @Test("A connection can be passed on after the demand for credentials")
     func opening() {
         let ann = stranger(isStream: true)
-        let first = ann.message(allocate, [TURNCaller.udp]).withUnsafeBytes(TURNOpening.init)
+        func read(_ packet: [UInt8]) -> TURNOpening {
+            packet.withUnsafeBytes { TURNOpening($0, accounts: TURNCaller.account) }
+        }
+        let first = read(ann.message(allocate, [TURNCaller.udp]))
         if case .answer(let demand) = first { ann.nonce = TURNCaller.value(0x15, in: demand) }
         let second = ann.message(allocate, [TURNCaller.udp])
-        #expect(second.withUnsafeBytes(TURNOpening.init) == .username("room/ann"))
+        #expect(read(second) == .username("room/ann"))
         #expect(ann.answer(to: second) != nil && server.isAllocated(ann.client))
-        #expect(Array(second.dropLast()).withUnsafeBytes(TURNOpening.init) == .malformed)
+        #expect(read(Array(second.dropLast())) == .malformed)
+        for wrong in [("room/ann", "guess"), ("room/ann/old", "secret"), ("nobody", "secret")] {
+            (ann.username, ann.password) = wrong
+            #expect(read(ann.message(allocate, [TURNCaller.udp])) == .unverified)
+        }
     }
 
     @Test("What the server cannot do gets the RFC's error")
@@ -247,8 +254,8 @@ extension TURNCaller {
     @Test("Allocations are bounded for an owner, for a room and in all")
     func quotas() {
         limit { ($0.allocationsPerOwner, $0.allocationsPerRoom, $0.allocations) = (2, 3, 4) }
-        let names = ["a/ann/1", "a/ann/2", "a/ann/3", "a/bob", "a/eve", "b/ann", "b/bob"]
-        #expect(names.map { stranger($0).allocate() } == [0, 0, 486, 0, 486, 0, 508])
+        let names = ["a/ann/1", "a/ann/2", "a/ann/3", "a/bob", "a/eve", "b/ann", "b/bob", "b/eve"]
+        #expect(names.map { stranger($0).allocate() } == [0, 0, 486, 0, 486, 486, 0, 508])
         _ = server.close("a/ann/1")
         #expect(stranger("a/ann/3").allocate() == 0)
     }

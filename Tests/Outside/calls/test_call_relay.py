@@ -144,6 +144,36 @@ def test_each_node_passes_a_connection_on_to_that_of_the_call(
         talk(ann, dial(address(site.url), call.seat(call.bob), "tcp"))
 
 
+def test_only_valid_credentials_have_a_connection_passed_on(sites: list[Site], dial: Dial) -> None:
+    call = Call(sites[0])
+    seat = call.seat(call.ann)
+    ann = dial(address(seat.get("node") or sites[0].url), seat, "udp")
+    seat = call.seat(call.bob)
+    for site in sites:
+        before = metric(site, "call_refused_total")
+        with TurnClient(address(site.url), seat["username"], "guess", "tcp") as bob:
+            with pytest.raises(Refused, match="401"):
+                bob.allocate()
+            assert metric(site, "call_refused_total") > before
+            bob.password = seat["credential"]
+            bob.allocate()
+            talk(ann, bob)
+
+
+def test_a_person_has_one_limit_in_all_calls(serve: Serve, dial: Dial) -> None:
+    site = serve().sites[0]
+    call, place = Call(site), address(site.url)
+    seat = call.seat(call.ann)
+    # Connections, because the first requests by UDP share the rate of their address.
+    held = [dial(place, seat, "tcp") for _ in range(128)]
+    other = call.seat(call.ann.device(site), call.ring())
+    with pytest.raises(Refused, match="486"):
+        dial(place, other, "udp")
+    dial(place, call.seat(call.bob), "udp")
+    held[0].refresh(0)
+    dial(place, other, "udp")
+
+
 def test_no_packet_passes_between_two_calls(site: Site, dial: Dial) -> None:
     call, place = Call(site), address(site.url)
     ann, bob = (dial(place, call.seat(one), "udp") for one in (call.ann, call.bob))

@@ -14,7 +14,7 @@ package enum FuzzTURN {
         if case .packet(let count) = packet.withUnsafeBytes(TURNFraming.init) {
             precondition(count >= 4 && count <= packet.count, "a packet lies within the stream")
         }
-        _ = packet.withUnsafeBytes(TURNOpening.init)
+        _ = packet.withUnsafeBytes { TURNOpening($0, accounts: TURNCaller.account) }
         switch sender.send(packet) {
         case .malformed, .nothing: return .refused
         case .ask: precondition(index == 4, "a client has one allocation")

@@ -20,15 +20,18 @@ package final class TURNCaller {
         (self.username, self.client, self.server) = (username, client, server)
     }
 
-    /// A server at which every password is "secret", and a username that ends in "old" has expired.
+    /// A server of the accounts that ``account(_:)`` gives.
     package static func server(_ limits: TURNLimits = TURNLimits(), secret: UInt8 = 1) -> TURNServer
     {
-        TURNServer(secret: [secret], limits: limits) { name in
-            let parts = name.split(separator: "/").map(String.init)
-            guard parts.count >= 2 else { return nil }
-            return TURNAccount(
-                password: "secret", room: parts[0], owner: parts[1], isExpired: parts.last == "old")
-        }
+        TURNServer(secret: [secret], limits: limits, accounts: account)
+    }
+
+    /// Every password is "secret", and a username that ends in "old" has expired.
+    package static func account(_ name: String) -> TURNAccount? {
+        let parts = name.split(separator: "/").map(String.init)
+        guard parts.count >= 2 else { return nil }
+        return TURNAccount(
+            password: "secret", room: parts[0], owner: parts[1], isExpired: parts.last == "old")
     }
 
     /// REQUESTED-TRANSPORT.

@@ -5,7 +5,7 @@ import NIOPosix
 import Session
 import TURN
 
-/// Serves a connection that speaks TURN. Its first username names a call. If another node relays
+/// Serves a connection that speaks TURN. Its first signed request names a call. If another node relays
 /// that call, the connection becomes a ``Tunnel`` to that node.
 final class TURNHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
@@ -22,7 +22,7 @@ final class TURNHandler: ChannelInboundHandler, RemovableChannelHandler {
     private let way: VoiceRelay.Way
     private let client: TURNClient
     private var unread = ByteBuffer()
-    /// How many more requests may come without a username; nil once this node serves the client.
+    /// How many more requests may come without valid credentials; nil once this node serves the client.
     private var openingsLeft: Int? = 4
     private var watch: RepeatedTask?
 
@@ -105,12 +105,15 @@ final class TURNHandler: ChannelInboundHandler, RemovableChannelHandler {
         let packet = UnsafeRawBufferPointer(rebasing: bytes[..<count])
         if let left = openingsLeft {
             if !packet.elementsEqual(Self.passedMark) {
-                switch TURNOpening(packet) {
+                switch TURNOpening(packet, accounts: relay.accounts) {
                 case .answer(let demand) where left > 0:
                     openingsLeft = left - 1
                     relay.send(demand, by: way)
                     return .took(count)
-                case .answer, .malformed: return .close
+                case .unverified where left > 0:
+                    openingsLeft = left - 1
+                    return relay.receive(packet, from: client, by: way) ? .took(count) : .close
+                case .answer, .unverified, .malformed: return .close
                 case .username(let username):
                     let seat = CallSeat.parse(username: username)?.seat
                     if let url = seat.flatMap(relay.node.otherNode) { return .pass(toNode: url) }

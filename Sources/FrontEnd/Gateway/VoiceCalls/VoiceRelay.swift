@@ -26,6 +26,7 @@ final class VoiceRelay: Sendable {
     private static let checkInterval: TimeAmount = .seconds(2)
 
     let node: any VoiceCallPort
+    let accounts: @Sendable (_ username: String) -> TURNAccount?
     private let loop: any EventLoop
     private let state: Mutex<State>
     private let dropped = Atomic<Int>(0)
@@ -34,15 +35,15 @@ final class VoiceRelay: Sendable {
     init(_ node: any VoiceCallPort, host: any EdgeHost, loop: any EventLoop) {
         (self.node, self.loop) = (node, loop)
         let secret = (0..<32).map { _ in UInt8(truncatingIfNeeded: host.randomSeed()) }
-        let server = TURNServer(secret: secret) { @Sendable username in
+        accounts = { username in
             guard let (seat, expiresMs) = CallSeat.parse(username: username) else { return nil }
-            let owner = "\(seat.user):\(seat.device)"
+            let room =
+                seat.isTest ? "\(seat.user):\(seat.device)" : "\(seat.conversation):\(seat.seq)"
             return TURNAccount(
-                password: node.password(for: username),
-                room: seat.isTest ? owner : "\(seat.conversation):\(seat.seq)", owner: owner,
+                password: node.password(for: username), room: room, owner: "\(seat.user)",
                 isExpired: expiresMs <= host.wallMilliseconds())
         }
-        state = Mutex(State(server: server))
+        state = Mutex(State(server: TURNServer(secret: secret, accounts: accounts)))
     }
 
     private static var nowMs: UInt64 { NIODeadline.now().uptimeNanoseconds / 1_000_000 }
@@ -160,9 +161,12 @@ final class VoiceRelay: Sendable {
         let seats = usernames.compactMap { name in
             CallSeat.parse(username: name).map { (username: name, seat: $0.seat) }
         }
-        node.allowed(among: Array(Set(seats.map(\.seat)))) { [self] result in
-            guard case .success(let allowed) = result else { return }
-            for (username, seat) in seats { settle(username, isAllowed: allowed.contains(seat)) }
+        // A shard without a quorum fails a whole question, so each conversation has its own.
+        for seats in Dictionary(grouping: seats, by: \.seat.conversation).values {
+            node.allowed(among: Array(Set(seats.map(\.seat)))) { [self] result in
+                guard case .success(let allowed) = result else { return }
+                for (name, seat) in seats { settle(name, isAllowed: allowed.contains(seat)) }
+            }
         }
     }
 
