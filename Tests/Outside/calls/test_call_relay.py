@@ -90,7 +90,7 @@ def test_packets_pass_behind_tls(serve: Serve, certificate: Certificate, dial: D
     server = serve(*files)
     silent, naming = (ssl.create_default_context(cafile=certificate.authority) for _ in range(2))
     naming.set_alpn_protocols(["stun.turn"])
-    call, place = Call(Site(server.url, silent)), address(server.url)
+    call, place = Call(Site(server.url, certificate.trust)), address(server.url)
     ann = dial(place, call.seat(call.ann), "tcp", silent)
     for way in (("tcp", naming), ("tcp",), ("udp",)):
         talk(ann, dial(place, call.seat(call.bob), *way))
@@ -121,17 +121,23 @@ def test_ports_that_are_taken_do_not_stop_the_server(serve: Serve, dial: Dial) -
     talk(*(dial(address(server.url), call.seat(one), "tcp") for one in (call.ann, call.bob)))
 
 
-def test_a_magpie_relay_passes_a_connection_on(own_folder: Path, keep: Keep, dial: Dial) -> None:
-    node = Upstream(own_folder / "node")
-    keep(node)
-    relay = Relay(own_folder, node.url)
-    keep(relay)
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_a_magpie_relay_passes_a_connection_on(
+    own_folder: Path, keep: Keep, certificate: Certificate, dial: Dial, scheme: str
+) -> None:
+    trust = certificate.trust if scheme == "https" else None
+    files = ["--tls-certificate", str(certificate.chain), "--tls-key", str(certificate.key)]
+    options = files if trust else []
+    keep(node := Upstream(own_folder / "node", *options))
+    upstream = Site(f"{scheme}://localhost:{node.port}", trust)
+    authority = ["--upstream-authority", str(certificate.authority)]
+    keep(relay := Relay(own_folder, upstream.url, *authority, *options))
     relay.await_link()
-    call = Call(relay.site)
-    ann = dial(address(relay.site.url), call.seat(call.ann), "tcp")
+    call = Call(Site(f"{scheme}://localhost:{relay.port}", trust))
+    ann = dial(address(relay.site.url), call.seat(call.ann), "tcp", trust)
     talk(ann, dial(address(node.url), call.seat(call.bob), "udp"))
     ann.close()
-    wait_until(lambda: metric(node.site, "call_allocations") == 1, "the tunnel's allocation ends")
+    wait_until(lambda: metric(upstream, "call_allocations") == 1, "the tunnel's allocation ends")
 
 
 def test_each_node_passes_a_connection_on_to_that_of_the_call(
