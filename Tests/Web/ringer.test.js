@@ -1,10 +1,13 @@
-// Which calls ring, and what stops them: calls/screens/ringer.js.
+// Which calls ring, what stops them, and which are missed: ringer.js and record.js in calls/screens.
 import assert from "node:assert/strict";
 import { load, pass, settle, test } from "./support/browser.js";
 import { Page } from "./support/page.js";
 import { ADA, Server } from "./support/server.js";
 
 const { Ringer } = await load("calls/screens/ringer.js");
+globalThis.matchMedia = () => ({ matches: false });
+await (await load("parts/words.js")).withWords(() => {}, "calls");
+const { recordOf } = await load("calls/screens/record.js");
 const { rosterOf } = await load("calls/roster.js");
 const { entryOf } = await load("data/entry.js");
 
@@ -135,4 +138,29 @@ test("reading the message and the end of another call stop no ring", async () =>
   store.marks.see(page.garden, 3);
   await append({ callEnded: { target: "2" } });
   assert.deepEqual(ringing(), [3]);
+});
+
+test("a call is missed once it has ended or rung out without the user", () => {
+  const store = { me: ADA, name: (id) => id };
+  const isMissed = (call, now, from = "ben") =>
+    Boolean(
+      recordOf(store, { from, message: { call } }, { people: [], isKnown: true, ...now }).isMissed,
+    );
+  const rings = true;
+  const missed = [
+    isMissed({ end: { participants: ["ben"] } }),
+    isMissed({ end: { participants: ["ben", "cy"], lengthMs: "5000" } }),
+    isMissed({ rings }),
+    isMissed({ rings }, { people: ["ben"] }),
+  ];
+  const others = [
+    isMissed({ end: { participants: ["ben", "ada"] } }),
+    isMissed({ rings }, {}, ADA.id),
+    isMissed({ rings }, { isYoung: true }),
+    isMissed({ rings }, { isAnswered: true }),
+    isMissed({ rings }, { isKnown: false }),
+    isMissed({ rings }, { people: ["ben", "cy"] }),
+    isMissed({}, { people: ["ben"] }),
+  ];
+  assert.deepEqual([missed, others], [Array(4).fill(true), Array(7).fill(false)]);
 });

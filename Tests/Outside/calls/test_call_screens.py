@@ -3,10 +3,12 @@
 import json
 import uuid
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 import pytest
-from calling import await_media, calling_browser, sign_in
+from calling import ask, await_media, calling_browser, sign_in
+from conftest import Serve
 from people import Site
 from playwright.sync_api import Browser, Locator, Page, expect
 from rooms import Member
@@ -178,6 +180,40 @@ def test_a_group_talks_while_its_members_write_elsewhere(
     expect(button(callee, "Join")).to_have_count(0)
     expect(caller.locator(f"#c-{kitchen}")).to_have_attribute("aria-current", "true")
     screens.look(callee, "ended")
+
+
+def test_an_answer_silences_the_other_devices(site: Site, tabs: Tabs) -> None:
+    """Then both sides learn that a microphone has stopped."""
+    ada, ben, _ = acquainted(site)
+    caller, laptop = watched(sign_in(tabs, ada)), watched(sign_in(tabs, ben))
+    phone = sign_in(tabs, ben, phone=True)
+    row(caller, ben.name).click()
+    button(caller, "Call").click()
+    confirm(caller)
+    sees(caller, "Ringing")
+    for page in (caller, laptop):
+        wait_until(partial(page.evaluate, "sounding() === 1"), "a tone")
+    button(phone, "Accept").tap()
+    expect(caller.locator("#call-bar")).to_contain_text("Connected")
+    expect(button(laptop, "Accept")).to_have_count(0, timeout=10_000)
+    assert [page.evaluate("sounding()") for page in (caller, laptop)] == [0, 0]
+
+    phone.evaluate("""() => { navigator.mediaDevices.getUserMedia = () =>
+      Promise.reject(new DOMException("", "NotFoundError")); }""")
+    ask(phone, "call.local.stream.getAudioTracks()[0].dispatchEvent(new Event('ended'))")
+    sees(phone, "Your microphone has stopped")
+    sees(caller, f"The microphone of {ben.name} has stopped")
+
+
+def test_with_calls_off_only_the_jitsi_room_is_offered(serve: Serve, tabs: Tabs) -> None:
+    """It has a button of its own."""
+    ada = Member(serve("--calls", "off", "--jitsi-url", "https://meet.example.org").sites[0])
+    ada.group(title="Garden")
+    page = sign_in(tabs, ada)
+    row(page, "Garden").click()
+    button(page, "Jitsi meeting").click()
+    sees(page, "The call opens on meet.example.org")
+    expect(page.locator("#ring")).to_be_hidden()
 
 
 def test_each_failure_has_its_remedy(site: Site, tabs: Tabs) -> None:

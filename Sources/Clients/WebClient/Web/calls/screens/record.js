@@ -23,9 +23,11 @@ export function recordOf(store, { from, message: { call } }, now) {
     return { title, note, ...(isMissed && missed) };
   }
   const { people, isYoung, isAnswered, isKnown } = now;
-  if (people.length) return { title, note: t("inTheCall", { names: names(people) }), isOn: true };
-  if (isYoung) return { title, isOn: true };
-  return from === me || isAnswered || !isKnown ? { title } : missed;
+  const note = people.length > 0 && t("inTheCall", { names: names(people) });
+  // A caller is still heard for a moment after the ring has run out.
+  const isDeserted = people.length ? call.rings && people.every((id) => id === from) : isKnown;
+  const isMissed = isDeserted && !isYoung && !isAnswered && from !== me;
+  return { title, note, isOn: isYoung || people.length > 0, ...(isMissed && missed) };
 }
 
 // `join` is missing where the user cannot.

@@ -201,7 +201,8 @@ export class CallScreens {
       return isMeant;
     });
     const c = store.at(conversation);
-    const entry = wasShown && (await c.history.fetch(seq));
+    const isDue = wasShown && !this.#roster.isAnswered(conversation, seq);
+    const entry = isDue && (await c.history.fetch(seq));
     if (entry?.message?.call && c.awaits(entry) && this.#recordOf(entry).isMissed)
       await showMessage(store, c, entry);
   }
