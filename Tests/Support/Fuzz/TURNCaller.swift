@@ -108,7 +108,7 @@ package final class TURNCaller {
         return output
     }
 
-    /// The answer to a packet, whose nonce and relayed address it keeps. An allocation is confirmed.
+    /// The answer to a packet, whose nonce and relayed address it keeps. It confirms allocations.
     package func answer(to packet: [UInt8]) -> [UInt8]? {
         let answer: [UInt8]? =
             switch send(packet) {

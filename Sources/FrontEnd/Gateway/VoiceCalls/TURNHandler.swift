@@ -5,8 +5,8 @@ import NIOPosix
 import Session
 import TURN
 
-/// Serves a connection that speaks TURN. Its first signed request names a call. If another node relays
-/// that call, the connection becomes a ``Tunnel`` to that node.
+/// Serves a connection that speaks TURN. Its first signed request names a call. If another node
+/// relays that call, the connection becomes a ``Tunnel`` to that node.
 final class TURNHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
@@ -22,7 +22,7 @@ final class TURNHandler: ChannelInboundHandler, RemovableChannelHandler {
     private let way: VoiceRelay.Way
     private let client: TURNClient
     private var unread = ByteBuffer()
-    /// How many more requests may come without valid credentials; nil once this node serves the client.
+    /// How many more requests may come unsigned; nil once this node serves the client.
     private var openingsLeft: Int? = 4
     private var watch: RepeatedTask?
 
