@@ -31,6 +31,7 @@ def test_signals_are_sealed_and_forged_ones_are_ignored(site: Site, tabs: Tabs) 
     held = ada.renew(room)
     ben.tell(room, "Call me")
     caller, callee = unlocked(tabs, ada), unlocked(tabs, ben)
+    tabs.expected.append("status of 404")  # A signal may be under way when its call ends.
     sent: list[Any] = []
 
     def note(request: Request) -> None:

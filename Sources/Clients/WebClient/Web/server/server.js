@@ -80,7 +80,7 @@ async function status(api, turnTo) {
       new BackupRow(api, server, paintWarnings).node,
       nodes > 1 && fact("server", t("nodes"), t("nodesReady", { ready: nodesReady, count: nodes })),
       row(
-        tile("call"),
+        tile("ring"),
         caption(t("callTestTitle"), t("callTestNote")),
         textButton(t("testACall"), async () => (await import("./calltest.js")).testCall(api)),
       ),
