@@ -56,7 +56,9 @@ def test_sound_and_video_arrive_on_both_sides(
     files = ["--tls-certificate", str(certificate.chain), "--tls-key", str(certificate.key)]
     server = serve("--rate-limits", "off", *(files if way == "tls" else []))
     # Firefox speaks TURN over TLS only to a name.
-    site = Site(f"https://localhost:{server.port}" if way == "tls" else server.url, certificate.trust)
+    site = Site(
+        f"https://localhost:{server.port}" if way == "tls" else server.url, certificate.trust
+    )
     people = [named(site, "Somebody"), named(site, "Somebody")]
     ada, ben = sorted(people, key=lambda one: one.id, reverse=way in {"udp", "tls"})
     ben.say(ben.direct(ada), "Call me")
