@@ -3,9 +3,11 @@
 To see that a packet has not arrived, the tests send another behind it, and look at what comes first.
 """
 
+import itertools
 import os
 import socket
 import ssl
+import time
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
@@ -316,6 +318,20 @@ def test_the_server_stops_during_a_call(serve: Serve, dial: Dial) -> None:
         talk(dial(place, call.seat(call.ann), "tcp"), dial(place, call.seat(call.bob), "udp"))
     server.process.terminate()
     assert server.process.wait(9) == 0
+
+
+def test_the_server_stops_while_datagrams_keep_coming(serve: Serve) -> None:
+    server = serve()
+    # A long request takes the server more time than its sender, so the queue is never empty.
+    request, deadline = encode(BINDING, {0x8100 + n: b"" for n in range(1000)}), time.time() + 20
+    with socket.socket(type=socket.SOCK_DGRAM) as sender:
+        for count in itertools.count():
+            sender.sendto(request, address(server.url))
+            if count == 1000:
+                server.process.terminate()
+            if server.process.poll() is not None or time.time() > deadline:
+                break
+    assert server.process.returncode == 0
 
 
 def test_without_calls_there_is_no_relay(serve: Serve) -> None:
