@@ -10,8 +10,8 @@ from cores import FIND_STORE
 from people import Site
 from playwright.sync_api import Browser, Page, expect
 from proxies import Certificate
-from rooms import Member
-from servers import wait_until
+from rooms import Caller, Member
+from servers import Server, wait_until
 from tabs import NO_NODE, Tabs, has_its_files, press, row
 
 PACKETS = """Promise.all(connections.filter((one) => one.signalingState !== "closed")
@@ -118,21 +118,26 @@ def test_sound_camera_and_screen_arrive(
 
 @pytest.mark.slow
 def test_closing_the_page_hangs_up(site: Site, tabs: Tabs) -> None:
-    """The other side does not wait for the connection to come back."""
-    meeting = Meeting(tabs, [site] * 2, "direct")
-    meeting.pages[1].on("dialog", lambda dialog: dialog.accept())
+    """The others are told, and the last but one also writes the end."""
+    meeting = Meeting(tabs, [site] * 3, "direct")
+    first = meeting.pages[0]
+    meeting.pages[2].goto("about:blank")
+    has_left = "call.roster.wordsIn(call.conversation).some(({ hasLeft }) => hasLeft)"
+    wait_until(lambda: ask(first, has_left), "the farewell")
+    assert list(received(first)) == [meeting.people[1].id]
+    ask(first, STAY)
     meeting.pages[1].goto("about:blank")
-    await_state(meeting.pages[0], "ended", 20)
     wait_until(lambda: bool(end_of(meeting.people[0], meeting.room)), "the end of the call")
 
 
 @pytest.mark.slow
-def test_a_call_moves_to_the_relay_when_a_guest_joins_the_group(site: Site, tabs: Tabs) -> None:
+def test_a_call_moves_to_the_relay_when_a_guest_joins_the_group(
+    server: Server, site: Site, tabs: Tabs
+) -> None:
     """Here it is the page that chooses the relay, not the test."""
     meeting = Meeting(tabs, [site] * 2, "direct")
     assert meeting.ways() == {"direct"}
-    host = meeting.people[0]
-    host.guest(site, meeting.room)
+    Caller(site, server.operator_token).guest(site, meeting.room)
     wait_until(lambda: meeting.ways() <= {"udp", "tcp"}, "only the relay is in use")
     meeting.await_media()
     for page in meeting.pages:

@@ -20,7 +20,7 @@ import { t } from "../parts/words.js";
 import { Capture, failure } from "./capture.js";
 import { Mesh, PARTICIPANTS_MAX } from "./mesh.js";
 import { CONNECT_MS } from "./peer.js";
-import { postEnd, postSeat, postSignal, stamp } from "./requests.js";
+import { postEnd, postSeat, postSignal, prepareSignal, stamp } from "./requests.js";
 import { HERE_MS, nameOf, rosterOf } from "./roster.js";
 import { checkSealing } from "./sealing.js";
 
@@ -99,6 +99,7 @@ export class Call extends EventTarget {
   ringMs = 0; // Only the caller waits for an answer.
   told; // The others were last told these flags.
   greeted = new Set(); // The stays of others that this device has answered.
+  farewell; // It posts a `left` that is sealed already, since a closing page cannot wait for that.
   isAsking = false;
   isSeatDue = false;
   timers = {};
@@ -174,7 +175,7 @@ export class Call extends EventTarget {
     on(store.link, "ready", () => this.renew());
     on(store.link, "denied", () => this.end("refused"));
     on(globalThis, "online", () => mesh.restart());
-    on(globalThis, "pagehide", () => this.hangUp());
+    on(globalThis, "pagehide", () => this.end("hungUp", { isClosing: true }));
     this.capture.onChange = () => this.update();
     this.enter();
   }
@@ -231,6 +232,10 @@ export class Call extends EventTarget {
     const here = { kind: "here", stamp: stamp(), joinedMs: this.joinedMs, ...this.capture.flags };
     this.told = JSON.stringify(this.capture.flags);
     postSignal(this.store, this, here).catch(ignoreExpected);
+    this.prepareLeft("hungUp").then(
+      (farewell) => Object.assign(this, { farewell }),
+      ignoreExpected,
+    );
     this.after("here", HERE_MS, () => this.announce());
   }
 
@@ -342,12 +347,17 @@ export class Call extends EventTarget {
     return this.peers.some((peer) => peer.hasReplied) ? "noPath" : "noReply";
   }
 
-  sayLeft(reason) {
+  prepareLeft(reason) {
     const left = { kind: "left", stamp: stamp(), reason };
-    postSignal(this.store, this, left, { keepalive: true }).catch(ignoreExpected);
+    return prepareSignal(this.store, this, left, { keepalive: true });
   }
 
-  end(reason, { isReplaced } = {}) {
+  sayLeft(reason, isClosing) {
+    const posted = isClosing ? this.farewell?.() : this.prepareLeft(reason).then((post) => post());
+    posted?.catch(ignoreExpected);
+  }
+
+  end(reason, { isReplaced, isClosing } = {}) {
     if (this.state === "ended") return;
     const remaining = new Set([...this.peers, ...this.others].map(nameOf)).size;
     Object.assign(this, { state: "ended", reason });
@@ -357,7 +367,7 @@ export class Call extends EventTarget {
     this.mesh.close();
     this.capture.close();
     if (!isReplaced && !this.isOver && reason !== "refused") {
-      this.sayLeft(reason);
+      this.sayLeft(reason, isClosing);
       if (reason !== "full") this.writeEnd(remaining);
     }
     this.dispatchEvent(new Event("change"));

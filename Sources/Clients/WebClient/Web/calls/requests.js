@@ -20,11 +20,16 @@ const post = ({ api }, path, body, keepalive) =>
   nodes.watch(api.callOnce("POST", path, body, { deadlineMs: DEADLINE_MS, keepalive }));
 
 // Without `to` or `toSelf`, a signal goes to all members. It may be lost, repeated or overtaken.
-export async function postSignal(store, call, signal, { to, toSelf, keepalive } = {}) {
+export async function postSignal(store, call, signal, options) {
+  await (await prepareSignal(store, call, signal, options))();
+}
+
+// Answers a function that posts the signal without waiting for anything.
+export async function prepareSignal(store, call, signal, { to, toSelf, keepalive } = {}) {
   const path = pathOf(call, "signals");
   const bytes = await seal(store, call.conversation, call.seq, to, signal);
   const data = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-  await post(store, path, { to, toSelf, data }, keepalive);
+  return () => post(store, path, { to, toSelf, data }, keepalive);
 }
 
 export const postSeat = (store, call, peers) =>

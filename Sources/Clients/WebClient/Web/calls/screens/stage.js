@@ -5,6 +5,12 @@ import { avatar } from "../../parts/controls.js";
 import { arrange, classes, el, icon } from "../../parts/dom.js";
 import { t } from "../../parts/words.js";
 
+const STATES = {
+  connecting: t("connecting"),
+  reconnecting: t("reconnecting"),
+  failed: t("peerUnreachable"),
+};
+
 const keyOf = ({ user, device }) => `${user} ${device}`;
 
 // It is made anew for another stream, and plays on through all other changes.
@@ -60,8 +66,7 @@ export class Stage {
     const stream = isScreen ? person.screen : person.hasCamera && person.stream;
     const name = isOwn ? t("you") : taggedName(user);
     const isSilent = !isScreen && (person.isMuted || person.isMicrophoneLost);
-    const state =
-      !isOwn && { connecting: t("connecting"), reconnecting: t("reconnecting") }[person.state];
+    const state = !isOwn && STATES[person.state];
     const label = () =>
       el(
         "span",
