@@ -162,6 +162,22 @@ test("Both sides move to another node's relay, on the same connection", async ()
     assert.equal(used.iceServers[0].urls[0], "stun:two.example:443");
     assert.ok(!isClosed && remote === other.local);
   }
+  assert.equal(calls[0].peers[0].mine.round, 2);
+});
+
+test("A slow line gets no repeats of a signal that is still under way", async () => {
+  const exchange = new Exchange();
+  const { answer } = exchange;
+  exchange.answer = async (...request) => {
+    await new Promise((resolve) => setTimeout(resolve, 2000));
+    return answer.apply(exchange, request);
+  };
+  const tabs = [await exchange.open("a"), await exchange.open("b")];
+  const calls = Promise.all([tabs[0].start(), tabs[1].join()]);
+  await pass(16_900);
+  assertMeshed(await calls);
+  const offers = exchange.signals.filter(({ from, sdp }) => from === "a" && sdp).length;
+  assert.ok(offers <= 5, `${offers} offers`);
 });
 
 test("A connected call outlasts the server", async () => {

@@ -17,6 +17,12 @@ from tabs import NO_NODE, Tabs, has_its_files, press, row
 PACKETS = """Promise.all(connections.filter((one) => one.signalingState !== "closed")
   .map((one) => one.getStats())).then((reports) => reports.flatMap((one) => [...one.values()])
   .reduce((sum, { type, packetsReceived }) => sum + (type === "inbound-rtp" && packetsReceived), 0))"""
+IS_ON_NEW_PATH = """call.stats().then(([report]) => {
+  const all = [...report.values()];
+  const pair = report.get(all.find(({ type }) => type === "transport").selectedCandidatePairId);
+  const { usernameFragment } = report.get(pair?.localCandidateId) ?? {};
+  return connections[0].localDescription.sdp.includes(`ice-ufrag:${usernameFragment}`);
+})"""
 # The page of somebody who does not want to go: it keeps its connections, whatever the server says.
 STAY = "void (call.end = call.mesh.drop = () => {})"
 
@@ -38,6 +44,8 @@ class Meeting:
             person.await_listed(self.room)
             self.pages.append(sign_in(tabs, person, way))
             self.pages[-1].evaluate(FIND_STORE)
+        for page in self.pages:
+            has_its_files(page)
         begin = "startCall(store, given.room, given).then(({ seq }) => seq)"
         self.seq = ask(self.pages[0], begin, {"room": self.room, "video": video})
         for page in self.pages[1:]:
@@ -112,6 +120,7 @@ def test_sound_camera_and_screen_arrive(
         before = page.evaluate(password)
         page.evaluate("dispatchEvent(new Event('online'))")
         page.wait_for_function(f"(before) => {password} !== before", arg=before)
+        wait_until(lambda: all(ask(one, IS_ON_NEW_PATH) for one in meeting.pages), "a new path")
         meeting.await_media("video")
         assert page.evaluate("connections.length") == 1
 
@@ -176,8 +185,6 @@ def test_four_people_are_back_within_10_seconds_after_a_node_is_killed(
     nodes = start_nodes(registration="open").all
     tabs.expected += NO_NODE
     meeting = Meeting(tabs, [node.site for node in [*nodes, nodes[0]]], way)
-    for page in meeting.pages:
-        has_its_files(page)
     seat = f"/v1/conversations/{meeting.room}/messages/{meeting.seq}/call/seat"
     relay = meeting.people[0].change("POST", seat, {})["relay"]["node"].rstrip("/")
     victim = next(node for node in nodes if (node.site.url == relay) == is_relay_killed)

@@ -34,10 +34,9 @@ export class Mesh {
     const before = this.seat ?? seat;
     this.seat = seat;
     for (const one of asked) if (!this.allows(one)) this.drop(one);
-    const [old, now] = [before, seat].map(({ relay }) => `${relay.node} ${relay.port}`);
     // A restart would keep the direct path until it has found another.
     if (seat.isRelayOnly && !before.isRelayOnly) for (const peer of this.all) this.add(peer);
-    else if (old !== now) this.restart();
+    else for (const peer of this.all) peer.followRelay();
   }
 
   restart() {
@@ -98,6 +97,10 @@ export class Mesh {
 
   // ---- for the peers ----
 
+  get relayPlace() {
+    return `${this.seat.relay.node} ${this.seat.relay.port}`;
+  }
+
   configuration() {
     return {
       iceServers: iceServersOf(this.seat.relay),
@@ -109,7 +112,7 @@ export class Mesh {
   send({ user, device }, signal) {
     const { call, participants, beganMs } = this;
     const whole = { ...signal, participants: [...participants], beganMs };
-    postSignal(call.store, call, whole, { to: { user, device } }).catch(ignoreExpected);
+    return postSignal(call.store, call, whole, { to: { user, device } }).catch(ignoreExpected);
   }
 
   changed() {

@@ -46,6 +46,7 @@ export class Peer {
   id = stamp();
   yourId;
   mine = { version: 1, round: 0, candidates: [], staleRound: 0 };
+  relayPlace; // This round has begun with the relay there.
   sdp;
   sdpVersion = 0;
   confirmed = 0; // The other side has seen this version.
@@ -55,10 +56,12 @@ export class Peer {
   sending = { tracks: {}, shares: 1 };
   steps = Promise.resolve();
   timers = {};
-  isDue = false; // A signal is about to leave.
+  isDue = false; // There is something to send.
+  underWay = 0; // So many signals have no answer from the server yet.
+  isRoundYoung = false;
   isClosed = false;
 
-  // `owner` has `configuration()`, `send(peer, signal)` and `changed()`.
+  // `owner` has `relayPlace`, `configuration()`, `send(peer, signal)` and `changed()`.
   constructor({ user, device }, isOfferer, owner) {
     Object.assign(this, { user, device, isOfferer, owner });
     const connection = new RTCPeerConnection(owner.configuration());
@@ -99,13 +102,14 @@ export class Peer {
 
   followConnection() {
     if (this.connection.connectionState === "connected") {
-      this.state = "connected";
+      Object.assign(this, { state: "connected", isRoundYoung: false });
       clearTimeout(this.timers.failure);
       this.queue(() => this.applySending());
     } else if (this.state === "connected") {
       this.state = "reconnecting";
       this.awaitConnection();
-      this.restartUnlessConnected(HICCUP_MS);
+      // The path of the round before may end while this round still looks for one.
+      if (!this.isRoundYoung) this.restartUnlessConnected(HICCUP_MS);
     }
     this.owner.changed();
   }
@@ -120,19 +124,33 @@ export class Peer {
   // While an offer waits for its answer, another one would not help.
   restartUnlessConnected(afterMs) {
     this.after("restart", afterMs, () => {
-      if (this.state !== "connected" && this.remoteRound === this.mine.round) this.restart();
+      this.isRoundYoung = false;
+      this.restart(() => this.state !== "connected" && this.remoteRound === this.mine.round);
     });
   }
 
-  restart() {
-    this.queue(() =>
-      this.isOfferer ? this.offer() : this.change({ staleRound: this.mine.round }),
-    );
+  restart(isNeeded = () => true) {
+    this.queue(async () => {
+      if (!isNeeded()) return;
+      if (this.isOfferer) await this.offer();
+      else this.change({ staleRound: this.mine.round });
+    });
+  }
+
+  // The other side may have caused a round with the new relay already.
+  followRelay() {
+    const { mine, owner } = this;
+    if (mine.round > mine.staleRound) this.restart(() => this.relayPlace !== owner.relayPlace);
+  }
+
+  configure() {
+    this.relayPlace = this.owner.relayPlace;
+    this.connection.setConfiguration(this.owner.configuration());
   }
 
   async offer() {
     const { connection, mine } = this;
-    connection.setConfiguration(this.owner.configuration());
+    this.configure();
     await this.describe(
       mine.round + 1,
       await connection.createOffer({ iceRestart: mine.round > 0 }),
@@ -141,7 +159,7 @@ export class Peer {
 
   async answer(round, sdp) {
     const { connection } = this;
-    connection.setConfiguration(this.owner.configuration());
+    this.configure();
     await connection.setRemoteDescription({ type: "offer", sdp });
     for (const transceiver of connection.getTransceivers()) transceiver.direction = "sendrecv";
     await this.describe(round, await connection.createAnswer());
@@ -170,19 +188,20 @@ export class Peer {
   }
 
   sendSoon() {
-    if (this.isDue) return;
+    if (!this.isDue) this.after("send", BATCH_MS, () => this.send());
     this.isDue = true;
-    this.after("send", BATCH_MS, () => this.send());
   }
 
-  send() {
+  // A repeat waits until no signal is under way, so that it does not clog a slow line.
+  async send() {
     const { id, yourId, mine, seen, confirmed } = this;
     const wantsReply = confirmed < mine.version;
     const sdp = confirmed < this.sdpVersion ? this.sdp : undefined;
+    if (!wantsReply && !this.isDue) return;
     this.isDue = false;
-    this.owner.send(this, { kind: "peer", id, yourId, ...mine, sdp, seen, wantsReply });
-    if (wantsReply)
-      this.after("send", RESEND_MS, () => this.confirmed < this.mine.version && this.send());
+    this.underWay++;
+    await this.owner.send(this, { kind: "peer", id, yourId, ...mine, sdp, seen, wantsReply });
+    if (--this.underWay === 0 && !this.isDue) this.after("send", RESEND_MS, () => this.send());
   }
 
   // Whether the other side has begun anew, so that this side must too.
@@ -211,7 +230,7 @@ export class Peer {
     if (round > this.remoteRound && typeof sdp === "string") {
       if (isOfferer) await connection.setRemoteDescription({ type: "answer", sdp });
       else await this.answer(round, sdp);
-      Object.assign(this, { remoteRound: round, remoteCandidates: 0 });
+      Object.assign(this, { remoteRound: round, remoteCandidates: 0, isRoundYoung: true });
       this.restartUnlessConnected(RESTART_MS);
       this.show(this);
       this.owner.changed();

@@ -3,7 +3,7 @@ import { nodes } from "../data/nodes.js";
 import { seal } from "./sealing.js";
 
 // Whatever is still true after so long is sent again.
-const DEADLINE_MS = 5000;
+const DEADLINE_MS = 10_000;
 
 let lastStamp = 0;
 // A number that grows with each use on this device, even from one page to the next.
