@@ -227,7 +227,38 @@ test("Declining ends a direct call, and in a group only the user's own ringing",
     await pass(100);
     assert.equal(call.reason, isGroup ? undefined : "declined");
     assert.equal(phone.roster.isAnswered("garden", 1), isGroup);
+    assert.deepEqual(exchange.calls[0].end?.participants, isGroup ? undefined : []);
   }
+});
+
+test("Somebody who has declined can join, and needs no camera for it", async () => {
+  const exchange = new Exchange();
+  const tab = await exchange.open("c");
+  const calls = [await (await exchange.open("a")).start(), await (await exchange.open("b")).join()];
+  await tab.roster.decline("garden", 1);
+  exchange.hasCamera = false;
+  const late = await tab.join(1, { video: true });
+  await pass(30_000);
+  assertMeshed([...calls, late]);
+  await assert.rejects(late.setCamera(true), { reason: "cameraDenied" });
+});
+
+test("A call that the server does not let ring waits for the other to join", async () => {
+  const exchange = new Exchange({ isGroup: false });
+  exchange.mayRing = false;
+  const [call] = await exchange.gather(1);
+  await pass(50_000);
+  assert.deepEqual([call.rings, call.state], [false, "ringing"]);
+});
+
+test("The other devices stop ringing while the browser asks for the microphone", async () => {
+  const exchange = new Exchange({ isGroup: false });
+  await exchange.gather(1);
+  const phone = await exchange.open("b", "b2");
+  exchange.question = new Promise(() => {});
+  exchange.tabs[1].join();
+  await pass(100);
+  assert.ok(phone.roster.isAnswered("garden", 1));
 });
 
 test("An answer on one device counts on the user's others, and on nobody else's", async () => {
@@ -240,7 +271,7 @@ test("An answer on one device counts on the user's others, and on nobody else's"
 test("Offline or without a microphone a call fails at once, and writes nothing", async () => {
   const exchange = new Exchange();
   const [tab] = [await exchange.open("a"), await exchange.open("b")];
-  const reasons = { NotAllowedError: "denied", NotFoundError: "noMicrophone" };
+  const reasons = { NotAllowedError: "microphoneDenied", NotFoundError: "noMicrophone" };
   for (const [refusal, reason] of Object.entries(reasons)) {
     exchange.refusal = refusal;
     await assert.rejects(tab.start({ video: true }), { reason });

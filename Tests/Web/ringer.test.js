@@ -154,6 +154,7 @@ test("a call is missed once it has ended or rung out without the user", () => {
     isMissed({ rings }, { people: ["ben"] }),
   ];
   const others = [
+    isMissed({ rings, end: {} }),
     isMissed({ end: { participants: ["ben", "ada"] } }),
     isMissed({ rings }, {}, ADA.id),
     isMissed({ rings }, { isYoung: true }),
@@ -162,5 +163,5 @@ test("a call is missed once it has ended or rung out without the user", () => {
     isMissed({ rings }, { people: ["ben", "cy"] }),
     isMissed({}, { people: ["ben"] }),
   ];
-  assert.deepEqual([missed, others], [Array(4).fill(true), Array(7).fill(false)]);
+  assert.deepEqual([missed, others], [Array(4).fill(true), Array(8).fill(false)]);
 });

@@ -205,6 +205,39 @@ def test_an_answer_silences_the_other_devices(site: Site, tabs: Tabs) -> None:
     sees(caller, f"The microphone of {ben.name} has stopped")
 
 
+def test_a_call_that_does_not_ring_says_so(site: Site, tabs: Tabs) -> None:
+    """Once the other has written, it rings, and the keyboard has a short way to it."""
+    ada, ben = Member(site), Member(site)
+    room = ada.direct(ben)
+    ada.say(room, "Hello")
+    page = sign_in(tabs, ada)
+    row(page, ben.name).click()
+    button(page, "Call").click()
+    confirm(page)
+    sees(page, "This call does not ring")
+    button(page, "Large view").click()
+    page.keyboard.press("Escape")
+    expect(page.locator("dialog #call-bar")).to_have_count(0)
+    expect(button(page, "Large view")).to_be_focused()
+    button(page, "Hang up").click()
+    expect(page.locator(".call-record")).to_contain_text("Nobody joined")
+
+    page.fill("#text", "Half a thou")
+    ring(ben, room)
+    expect(button(page, "Accept")).to_be_visible()
+    expect(page.locator("#text")).to_be_focused()
+    page.keyboard.press("Alt+Shift+ArrowUp")
+    expect(button(page, "Accept")).to_be_focused()
+    page.keyboard.press("Shift+Tab")
+    page.keyboard.press("Enter")
+    expect(page.locator("#text")).to_be_focused()
+    expect(page.locator(".call-record").last).to_contain_text("The call was declined")
+
+    button(page, "Call").click()
+    confirm(page)
+    sees(page, "Ringing")
+
+
 def test_with_calls_off_only_the_jitsi_room_is_offered(serve: Serve, tabs: Tabs) -> None:
     """It has a button of its own."""
     ada = Member(serve("--calls", "off", "--jitsi-url", "https://meet.example.org").sites[0])

@@ -87,6 +87,8 @@ export class Exchange {
   signals = []; // all that were posted, as {from, to, ...signal}
   tracks = []; // all that the devices have handed out
   removed = new Set();
+  mayRing = true;
+  hasCamera = true;
   isRelayOnly = false;
   node = "";
   delaysOf = () => [10]; // Given a signal and a user, it says when the signal arrives at their tabs.
@@ -95,6 +97,8 @@ export class Exchange {
     this.isGroup = isGroup;
     Connection.hasPath = hasPath;
     const open = async (wishes) => {
+      if (this.question) await this.question;
+      if (wishes.video && !this.hasCamera) throw new DOMException("", "NotAllowedError");
       if (this.refusal) throw new DOMException("", this.refusal);
       const tracks = Object.keys(wishes).flatMap((kind) => (wishes[kind] ? trackOf(kind) : []));
       this.tracks.push(...tracks);
@@ -114,7 +118,10 @@ export class Exchange {
       clockAheadMs: this.tabs.length * 1000,
       at: () => ({ isGroup: this.isGroup, peer: peer() }),
       lookForKeys() {},
-      write: async (_c, _verb, { call }, cid) => this.append({ seq: this.calls.push(call), cid }),
+      write: async (_c, _verb, { call: asked }, cid) => {
+        const call = { ...asked, rings: asked.rings && this.mayRing };
+        this.append({ seq: this.calls.push(call), cid, message: { call } });
+      },
       api: { callOnce: async (_method, path, body) => this.answer(tab, path, body) },
     });
     const { startCall, joinCall, current } = await load(`calls/call.js?${++lastNumber}`);

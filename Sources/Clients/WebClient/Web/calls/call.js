@@ -1,9 +1,10 @@
 // This tab's call, from its beginning to its end.
 //
-// `startCall` and `joinCall` throw a Failure whose `reason` is one of insecure, unsupported, denied,
-// noMicrophone, microphoneBusy, offline, full, ended, refused and busy (this tab is in another call).
+// `startCall` and `joinCall` throw a Failure whose `reason` is one of insecure, unsupported,
+// microphoneDenied, noMicrophone, microphoneBusy, offline, full, ended, refused and busy (this tab is
+// in another call).
 // Where encryption would hold back a message, they throw its error.
-// The switches and `useDevice` throw denied, noMicrophone, microphoneBusy, noCamera or cameraBusy.
+// The switches and `useDevice` throw the three of the microphone, cameraDenied, noCamera or cameraBusy.
 //
 // A call ends for one of these reasons:
 //
@@ -51,15 +52,17 @@ export function startCall(store, conversation, { video = false, rings = false } 
 export function joinCall(store, conversation, seq, { video = false } = {}) {
   const isSame = active?.seq === seq || active?.state === "ringing";
   if (active?.conversation === conversation && isSame) return Promise.resolve(active);
-  return begin(store, conversation, video, (call) => call.join(seq));
+  return begin(store, conversation, video, (call) => call.join(seq), seq);
 }
 
-async function begin(store, conversation, hasVideo, enter) {
+// `answeredSeq` stops ringing on the user's devices before the browser asks for the microphone.
+async function begin(store, conversation, hasVideo, enter, answeredSeq) {
   if (!isSecureContext) throw failure("insecure");
   if (!globalThis.RTCPeerConnection || !navigator.mediaDevices) throw failure("unsupported");
   if (active || isBeginning) throw failure("busy");
   if (!store.link.isReady) throw failure("offline");
   const call = new Call(store, conversation);
+  if (answeredSeq) call.roster.answer(conversation, answeredSeq);
   isBeginning = true;
   try {
     await call.capture.open(hasVideo);
@@ -90,6 +93,7 @@ export class Call extends EventTarget {
   seq;
   state; // ringing, connecting, connected, reconnecting or ended
   reason;
+  rings = false; // The user has begun it, and the server lets it ring.
   startedMs; // It first connected at this time, by Date.now().
 
   roster;
@@ -148,7 +152,9 @@ export class Call extends EventTarget {
     const c = store.at(this.conversation);
     const cid = uuid();
     const note = ({ detail: { entry } }) => {
-      if (entry?.cid === cid) this.seq = number(entry.seq);
+      if (entry?.cid !== cid) return;
+      this.seq = number(entry.seq);
+      this.rings = Boolean(entry.message?.call?.rings);
     };
     await store.lookForKeys(c);
     this.seq = undefined;
@@ -157,7 +163,7 @@ export class Call extends EventTarget {
       .write(c, "send", { text: `📞 ${t("call")}`, call }, cid)
       .finally(() => store.link.removeEventListener("frame", note));
     if (!this.seq) throw failure("ended");
-    this.ringMs = call.rings ? RING_MS : WAIT_MS;
+    this.ringMs = this.rings ? RING_MS : WAIT_MS;
   }
 
   async join(seq) {

@@ -2,6 +2,7 @@
 import { Failure, ignoreExpected } from "../data/failure.js";
 
 const CAMERA = { width: { ideal: 960 }, height: { ideal: 540 }, frameRate: { ideal: 24 } };
+const DENIED = { audio: "microphoneDenied", video: "cameraDenied" };
 const MISSING = { audio: "noMicrophone", video: "noCamera" };
 const BUSY = { audio: "microphoneBusy", video: "cameraBusy" };
 
@@ -10,7 +11,7 @@ export const failure = (reason, cause) =>
   Object.assign(new Failure(cause?.message ?? reason, { cause }), { reason });
 
 function explained(kind, error) {
-  if (/^(NotAllowed|Security)Error$/.test(error.name)) return failure("denied", error);
+  if (/^(NotAllowed|Security)Error$/.test(error.name)) return failure(DENIED[kind], error);
   if (/^(NotFound|Overconstrained)Error$/.test(error.name)) return failure(MISSING[kind], error);
   return /^(NotReadable|Abort)Error$/.test(error.name) ? failure(BUSY[kind], error) : error;
 }

@@ -3,7 +3,7 @@
 //   here      A participant repeats it to all members: {stamp, joinedMs, isMuted, isMicrophoneLost,
 //             hasCamera, hasScreen}. `joinedMs` is by the server's clock.
 //   left      {stamp, reason}
-//   declined  It goes to the user's own devices.
+//   answered  The user has accepted or declined. It goes to the user's own devices.
 //   peer      It goes to one device; see peer.js.
 //
 // Emits "change", and "peer" with {conversation, seq, user, device, signal}.
@@ -78,17 +78,26 @@ class Roster extends EventTarget {
     this.dispatchEvent(new Event("change"));
   }
 
+  answer(conversation, seq) {
+    this.noteAnswer(conversation, seq);
+    const sent = postSignal(
+      this.store,
+      { conversation, seq },
+      { kind: "answered" },
+      { toSelf: true },
+    );
+    return sent.catch(ignoreExpected);
+  }
+
+  // The end of a declined call names nobody, whereas a caller who gives up names themselves.
   async decline(conversation, seq) {
     const { store } = this;
-    const call = { conversation, seq };
     // Another device of the user's may have accepted a moment ago.
     const isLast = !store.at(conversation).isGroup && !this.isAnswered(conversation, seq);
-    const caller = store.at(conversation).peer;
     this.noteAnswer(conversation, seq);
-    const tell = () =>
-      postSignal(store, call, { kind: "declined" }, { toSelf: true }).catch(ignoreExpected);
+    const tell = () => this.answer(conversation, seq);
     // The end of a call stops all ringing by itself.
-    if (isLast) return postEnd(store, call, [caller]).catch(ignoreExpected);
+    if (isLast) return postEnd(store, { conversation, seq }, []).catch(ignoreExpected);
     for (const afterMs of DECLINE_AGAIN_MS) setTimeout(tell, afterMs);
     await tell();
   }
@@ -102,7 +111,7 @@ class Roster extends EventTarget {
     if (kind === "peer" && toDevice)
       this.dispatchEvent(new CustomEvent("peer", { detail: { ...from, signal } }));
     if (kind === "here" || kind === "left") this.takeWord(from, signal);
-    if (user === this.store.me.id && (kind === "here" || kind === "declined"))
+    if (user === this.store.me.id && (kind === "here" || kind === "answered"))
       this.noteAnswer(conversation, seq);
   }
 

@@ -277,7 +277,7 @@ export class Store extends EventTarget {
     const seq = number(sent.seq);
     const quoted =
       body.replyTo && !body.thread && (c.history.find(body.replyTo) ?? { thread: true });
-    const isKnown = !sent.duplicate && !body.media?.length && !quoted?.thread;
+    const isKnown = !sent.duplicate && !body.media?.length && !body.call && !quoted?.thread;
     const kind = { send: "message", react: "reaction" }[verb] || verb;
     const inThread = body.thread && !body.encrypted && { replyTo: body.replyTo || body.thread };
     const entry = isKnown

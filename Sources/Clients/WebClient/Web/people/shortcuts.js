@@ -16,6 +16,7 @@ export function showShortcuts() {
       [t("keyInbox"), `${COMMAND} J`],
       [t("keyNeighbour"), "Alt ↑ ↓"],
       [t("keyUnread"), "Alt Shift ↓"],
+      [t("keyRing"), "Alt Shift ↑"],
       [t("oneStepBack"), "Esc"],
       [t("thisList"), "?"],
     ),

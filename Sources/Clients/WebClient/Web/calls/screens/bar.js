@@ -33,7 +33,6 @@ function dress(node, symbol, isOn) {
 export class Bar {
   call;
   #store;
-  #rings;
   #stage;
   #node;
   #controls;
@@ -46,11 +45,9 @@ export class Bar {
   #wakeLock;
   #onVisible = () => this.#stayAwake();
 
-  // `rings` says that the user has asked to ring the others.
-  constructor(store, call, rings) {
+  constructor(store, call) {
     this.call = call;
     this.#store = store;
-    this.#rings = rings;
     this.#stage = new Stage(store);
     this.#controls = {
       microphone: control(t("microphone"), () => call.setMicrophone(!this.#isHeard)),
@@ -88,7 +85,7 @@ export class Bar {
   }
 
   get isRinging() {
-    return this.#rings && this.call.state === "ringing";
+    return this.call.rings && this.call.state === "ringing";
   }
 
   get #isHeard() {
@@ -98,22 +95,24 @@ export class Bar {
 
   paint() {
     const store = this.#store;
-    const { conversation, state, local, peers } = this.call;
+    const { conversation, state, rings, local, peers } = this.call;
+    const c = store.at(conversation);
     const { microphone, camera, screen, size } = this.#controls;
     const states = {
-      ringing: this.#rings ? t("ringing") : t("waitingForOthers"),
+      ringing: rings ? t("ringing") : t("waitingForOthers"),
       connecting: t("connecting"),
       connected: t("connected"),
       reconnecting: t("reconnecting"),
     };
     const warnings = [
+      state === "ringing" && !rings && !c.isGroup && t("doesNotRing", { name: store.titleOf(c) }),
       local.isMicrophoneLost && t("yourMicrophoneStopped"),
       ...peers
         .filter(({ isMicrophoneLost }) => isMicrophoneLost)
         .map(({ user }) => t("microphoneStopped", { name: taggedName(store.user(user)) })),
       local.screen && t("youShareYourScreen"),
     ];
-    say(this.#title, store.titleOf(store.at(conversation)));
+    say(this.#title, store.titleOf(c));
     say(this.#state, states[state]);
     this.#state.className = state === "connected" ? "unseen" : ""; // The running time shows it.
     say(this.#warning, warnings.filter(Boolean).join(" "));
@@ -154,7 +153,10 @@ export class Bar {
 
   #shrink() {
     if (this.#node.parentNode !== this.#dialog) return;
-    const hadFocus = this.#dialog.open || document.activeElement === document.body;
+    // After Escape, the focus may still be in the closed dialog.
+    const focused = document.activeElement;
+    const hadFocus =
+      this.#dialog.open || focused === document.body || this.#dialog.contains(focused);
     this.#dialog.close();
     $("banner").after(this.#node);
     if (hadFocus) this.#controls.size.focus();

@@ -17,6 +17,18 @@ export class Incoming {
   constructor(store, answers) {
     this.#store = store;
     this.#answers = answers;
+    addEventListener("keydown", (event) => this.#takeKey(event), { capture: true });
+  }
+
+  // The shortcut leads to "Accept" and does not press it, so a slip opens no microphone.
+  #takeKey(event) {
+    const { key, altKey, shiftKey, ctrlKey, metaKey } = event;
+    const isMeant = key === "ArrowUp" && altKey && shiftKey && !ctrlKey && !metaKey;
+    if (!isMeant || !this.#node.isConnected) return;
+    event.preventDefault();
+    event.stopPropagation();
+    if (!this.#node.contains(document.activeElement)) this.#focused = document.activeElement;
+    this.#node.querySelector(".go").focus();
   }
 
   paint(entries) {
@@ -62,10 +74,11 @@ export class Incoming {
     const kind = isVideo ? t("incomingVideoCall") : t("incomingCall");
     const answer = (label, style, symbol, run) =>
       button({ class: `btn ${style}` }, run, icon(symbol), label);
+    const hint = () => el("span", { class: "unseen" }, t("keyToAccept"));
     const { accept, decline } = this.#answers;
     const fill = (node) =>
       node.replaceChildren(
-        el("div", { class: "head", role: "alert" }, avatar(caller), caption(title, kind)),
+        el("div", { class: "head", role: "alert" }, avatar(caller), caption(title, kind), hint()),
         el(
           "div",
           { class: "answers" },

@@ -5,7 +5,8 @@ import { t } from "../../parts/words.js";
 const REMEDIES = {
   insecure: t("callInsecure"),
   unsupported: t("callUnsupported"),
-  denied: t("callDenied"),
+  microphoneDenied: t("callMicrophoneDenied"),
+  cameraDenied: t("callCameraDenied"),
   noMicrophone: t("callNoMicrophone"),
   microphoneBusy: t("callMicrophoneBusy"),
   noCamera: t("callNoCamera"),
@@ -32,7 +33,8 @@ export const attemptInCall = (run) =>
     }
   });
 
-export function tellEnd({ reason }) {
-  if (NOTES[reason]) toast(NOTES[reason], "hang-up");
+export function tellEnd({ reason, rings }) {
+  if (reason === "unanswered" && !rings) toast(t("nobodyJoined"), "hang-up");
+  else if (NOTES[reason]) toast(NOTES[reason], "hang-up");
   else if (REMEDIES[reason]) tell(t("callEnded"), REMEDIES[reason]);
 }

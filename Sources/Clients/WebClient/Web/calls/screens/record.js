@@ -7,18 +7,20 @@ import { listed, t } from "../../parts/words.js";
 
 // `now` tells of a call without an end: who is heard in it (`people`), whether it has only just
 // begun (`isYoung`), whether the user has answered it (`isAnswered`), and whether the page has
-// listened long enough to know all that (`isKnown`).
+// listened long enough to know all that (`isKnown`). `isGroup` tells of its conversation.
 export function recordOf(store, { from, message: { call } }, now) {
   const me = store.me.id;
   const names = (ids) => listed(ids.map((id) => store.name(id)));
   const title = call.video ? t("videoCall") : t("voiceCall");
-  const missed = { title: t("missedCall"), isMissed: true };
+  // Nothing records who has declined the call of a group.
+  const missed = { title: now.isGroup ? t("callWithoutYou") : t("missedCall"), isMissed: true };
   if (call.end) {
     const { lengthMs, participants = [] } = call.end;
+    if (!participants.length && !now.isGroup) return { title, note: t("callDeclined") };
     const hasTalked = participants.length > 1;
     const note = hasTalked
       ? `${lengthOf(number(lengthMs) / 1000)} · ${names(participants)}`
-      : from === me && t("noAnswer");
+      : from === me && (call.rings ? t("noAnswer") : t("nobodyJoined"));
     const isMissed = from !== me && !participants.includes(me);
     return { title, note, ...(isMissed && missed) };
   }

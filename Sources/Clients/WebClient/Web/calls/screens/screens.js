@@ -127,6 +127,7 @@ export class CallScreens {
       isYoung: restMs > 0,
       isAnswered: this.#roster.isAnswered(conversation, seq),
       isKnown: this.#isKnown,
+      isGroup: store.at(conversation).isGroup,
     });
   }
 
@@ -145,7 +146,7 @@ export class CallScreens {
       const options = { video: video.control.checked };
       if (isRunning) return this.#join(running, options);
       const rings = !c.isGroup || Boolean(ring?.control?.checked);
-      return this.#enter(({ startCall }) => startCall(store, c.id, { ...options, rings }), rings);
+      return this.#enter(({ startCall }) => startCall(store, c.id, { ...options, rings }));
     };
     ask(
       isRunning ? t("joinTheCallQuestion") : t("callQuestion", { name: store.titleOf(c) }),
@@ -159,7 +160,7 @@ export class CallScreens {
     return this.#enter(({ joinCall }) => joinCall(this.#store, conversation, seq, options));
   }
 
-  async #enter(begin, rings = false) {
+  async #enter(begin) {
     if (this.#isEntering) return;
     this.#isEntering = true;
     await attemptInCall(async () => {
@@ -167,7 +168,7 @@ export class CallScreens {
       this.#bar?.call.hangUp();
       const call = await begin(calling);
       this.paint();
-      this.#bar = new Bar(this.#store, call, rings);
+      this.#bar = new Bar(this.#store, call);
       call.addEventListener("change", () => this.paint());
     });
     this.#isEntering = false;
