@@ -1,10 +1,11 @@
 // This tab's call, from its beginning to its end.
 //
 // `startCall` and `joinCall` throw a Failure whose `reason` is one of insecure, unsupported,
-// microphoneDenied, noMicrophone, microphoneBusy, offline, full, ended, refused and busy (this tab is
-// in another call).
+// microphoneDenied, noMicrophone, microphoneBusy, offline, full, ended, refused and busy (this tab
+// is in another call).
 // Where encryption would hold back a message, they throw its error.
-// The switches and `useDevice` throw the three of the microphone, cameraDenied, noCamera or cameraBusy.
+// The switches and `useDevice` throw the three of the microphone, cameraDenied, noCamera or
+// cameraBusy.
 //
 // A call ends for one of these reasons:
 //
