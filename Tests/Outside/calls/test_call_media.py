@@ -185,7 +185,7 @@ def test_four_people_are_back_within_10_seconds_after_a_node_is_killed(
     nodes = start_nodes(registration="open").all
     tabs.expected += NO_NODE
     meeting = Meeting(tabs, [node.site for node in [*nodes, nodes[0]]], way)
-    seat = f"/v1/conversations/{meeting.room}/messages/{meeting.seq}/call/seat"
+    seat = f"/v1/conversations/{meeting.room}/entries/{meeting.seq}/call/seat"
     relay = meeting.people[0].change("POST", seat, {})["relay"]["node"].rstrip("/")
     victim = next(node for node in nodes if (node.site.url == relay) == is_relay_killed)
 

@@ -32,7 +32,7 @@ def place(caller: Member, room: str, call: object = RING) -> int:
 def end(person: Member, room: str, seq: int, *participants: Member, length_ms: int = 0) -> int:
     """The status with which the end of a call is answered."""
     body = {"lengthMs": length_ms, "participants": [each.id for each in participants]}
-    return person.status("POST", f"/v1/conversations/{room}/messages/{seq}/call/end", body)
+    return person.status("POST", f"/v1/conversations/{room}/entries/{seq}/call/end", body)
 
 
 def shown(reader: Member, room: str, seq: int) -> Any:

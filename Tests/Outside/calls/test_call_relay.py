@@ -40,7 +40,7 @@ class Call:
         return int(self.ann.change("POST", f"/v1/conversations/{self.room}/entries", body)["seq"])
 
     def seat(self, member: Member, seq: int = 0) -> Any:
-        path = f"/v1/conversations/{self.room}/messages/{seq or self.seq}/call/seat"
+        path = f"/v1/conversations/{self.room}/entries/{seq or self.seq}/call/seat"
         return member.change("POST", path, {})["relay"]
 
 

@@ -57,7 +57,7 @@ def ring(caller: Member, room: str, *, video: bool = False) -> int:
 
 def give_up(caller: Member, room: str, seq: int) -> None:
     """Ends a call that nobody has answered."""
-    path = f"/v1/conversations/{room}/messages/{seq}/call/end"
+    path = f"/v1/conversations/{room}/entries/{seq}/call/end"
     caller.change("POST", path, {"participants": [caller.id]})
 
 

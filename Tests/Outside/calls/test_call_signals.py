@@ -31,7 +31,7 @@ class Call:
         self.seq = int(caller.change("POST", f"/v1/conversations/{room}/entries", body)["seq"])
 
     def post(self, person: Member, part: str, body: object) -> Answer:
-        path = f"/v1/conversations/{self.room}/messages/{self.seq}/call/{part}"
+        path = f"/v1/conversations/{self.room}/entries/{self.seq}/call/{part}"
         return person.call("POST", path, body)
 
     def attempt(self, person: Member, data: bytes, **whom: object) -> Answer:
@@ -261,8 +261,8 @@ def test_calls_can_be_turned_off(serve: Serve) -> None:
     assert "calls" not in ada.get("/v1/me")
     for answer in (
         ada.call("POST", f"{path}/entries", {"text": "Call", "call": {"rings": True}}),
-        ada.call("POST", f"{path}/messages/1/call/signals", {}),
-        ada.call("POST", f"{path}/messages/1/call/seat", {}),
+        ada.call("POST", f"{path}/entries/1/call/signals", {}),
+        ada.call("POST", f"{path}/entries/1/call/seat", {}),
         Caller(ada.site, server.operator_token).call("POST", "/admin/test-call"),
     ):
         assert (answer.status, answer.json()["reason"]) == (403, "calls_off")
@@ -274,7 +274,7 @@ def test_a_call_moves_once_when_its_node_dies(start_nodes: StartNodes) -> None:
     nodes = start_nodes().all
     ada, ben = Member(nodes[0].site), Member(nodes[1].site)
     call = Call(ada, ada.direct(ben))
-    path = f"/v1/conversations/{call.room}/messages/{call.seq}/call/seat"
+    path = f"/v1/conversations/{call.room}/entries/{call.seq}/call/seat"
 
     def named(site: Site) -> str | None:
         answer = site.call("POST", path, {"peers": [peer(ben)]}, token=ada.token)

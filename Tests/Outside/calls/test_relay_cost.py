@@ -52,7 +52,7 @@ def seats(server: Server) -> Credentials:
     first, *others = people = [Member(server.sites[0]) for _ in range(PEOPLE)]
     room = f"/v1/conversations/{first.group(*others)}"
     message = {"cid": str(uuid.uuid4()), "text": "Call", "call": {"rings": False}}
-    seat = f"{room}/messages/{first.change('POST', f'{room}/entries', message)['seq']}/call/seat"
+    seat = f"{room}/entries/{first.change('POST', f'{room}/entries', message)['seq']}/call/seat"
     relays = [person.change("POST", seat, {})["relay"] for person in people]
     return [(relay["username"], relay["credential"]) for relay in relays]
 

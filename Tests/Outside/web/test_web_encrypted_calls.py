@@ -72,7 +72,7 @@ def test_signals_are_sealed_and_forged_ones_are_ignored(site: Site, tabs: Tabs) 
         # This one is true. Its stamp is lower, so it counts only if none of the others has.
         held.epoch.seal_signal(held.key, ben.keys, route, muted),
     ):
-        path = f"/v1/conversations/{room}/messages/{seq}/call/signals"
+        path = f"/v1/conversations/{room}/entries/{seq}/call/signals"
         Caller(site, session["token"]).change("POST", path, {"data": b64(data)})
     wait_until(lambda: ask(caller, "call.peers[0]?.isMuted"), "the true signal")
     await_media(caller, ben)

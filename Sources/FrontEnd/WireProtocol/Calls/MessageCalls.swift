@@ -29,7 +29,7 @@ package enum MessageCalls {
     package static let unpinMessage = pin(.delete, id: "unpinMessage", or: [])
 
     package static let endCall = Endpoint<MessageRequest, Void>(
-        .post, "/v1/conversations/:conversation/messages/:seq/call/end", .user, id: "endCall",
+        .post, "/v1/conversations/:conversation/entries/:seq/call/end", .user, id: "endCall",
         takes: RequestCodec.all(entry, InBody.message(WireVoiceCallEnd.self)).map {
             given, request in
             let ((conversation, seq), wire) = given

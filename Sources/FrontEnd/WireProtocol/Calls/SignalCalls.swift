@@ -33,7 +33,7 @@ package enum SignalCalls {
     private static let peersMax = 8
 
     package static let sendSignal = Endpoint<(ConversationID, EntrySequence, Signal), Void>(
-        .post, "/v1/conversations/:conversation/messages/:seq/call/signals", .user,
+        .post, "/v1/conversations/:conversation/entries/:seq/call/signals", .user,
         id: "sendCallSignal", takes: .all(InPath.conversation, InPath.seq, signal),
         gives: .noContent)
 
@@ -41,7 +41,7 @@ package enum SignalCalls {
         (ConversationID, EntrySequence, [CallPeer]),
         (peers: [CallPeer], isRelayOnly: Bool, relay: Relay)
     >(
-        .post, "/v1/conversations/:conversation/messages/:seq/call/seat", .user,
+        .post, "/v1/conversations/:conversation/entries/:seq/call/seat", .user,
         id: "takeCallSeat", takes: .all(InPath.conversation, InPath.seq, peers),
         gives: .ok(WireCallSeat.self) { seat, wire, _ in
             wire.peers = seat.peers.map(WireCallPeer.init)

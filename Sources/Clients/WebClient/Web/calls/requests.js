@@ -13,7 +13,7 @@ export function stamp() {
 }
 
 const pathOf = ({ conversation, seq }, part) =>
-  `v1/conversations/${conversation}/messages/${seq}/call/${part}`;
+  `v1/conversations/${conversation}/entries/${seq}/call/${part}`;
 
 // `keepalive` lets a request outlast the page.
 const post = ({ api }, path, body, keepalive) =>
