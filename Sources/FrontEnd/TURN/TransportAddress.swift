@@ -21,8 +21,9 @@ package struct TransportAddress: Hashable, Sendable {
     /// Nil for an address of IPv6.
     var ipv4: UInt32? { high == 0 && low >> 32 == 0xFFFF ? UInt32(truncatingIfNeeded: low) : nil }
 
-    /// The made-up address of all allocations: 192.0.2.1, which RFC 5737 keeps out of networks.
-    static var relayedIP: UInt32 { 0xC000_0201 }
+    /// The made-up address of all allocations: 203.0.113.217, which RFC 5737 keeps out of networks.
+    /// Browsers try it directly too, so it is not 192.0.2.1, which some networks use all the same.
+    static var relayedIP: UInt32 { 0xCB00_71D9 }
 
     static func relayed(port: UInt16) -> TransportAddress { .init(ipv4: relayedIP, port: port) }
 

@@ -220,7 +220,7 @@ extension TURNCaller {
 
     @Test(
         "A foreign address is accepted, and gets nothing",
-        arguments: [0, 0x7F00_0001, 0x0A00_0001, 0xC000_0202] as [UInt32])
+        arguments: [0, 0x7F00_0001, 0x0A00_0001, 0xCB00_71DA] as [UInt32])
     func foreign(ip: UInt32) {
         let (ann, bob) = (stranger(), member("room/bob"))
         let peer = TURNCaller.peer(bob.port, ip: ip)

@@ -38,7 +38,7 @@ package final class TURNCaller {
     package static let udp: Field = (0x19, [17, 0, 0, 0])
 
     /// XOR-PEER-ADDRESS.
-    package static func peer(_ port: UInt16, ip: UInt32 = 0xC000_0201) -> Field {
+    package static func peer(_ port: UInt16, ip: UInt32 = 0xCB00_71D9) -> Field {
         (0x12, [0, 1] + bytes(port ^ 0x2112) + bytes(ip ^ 0x2112_A442))
     }
 
