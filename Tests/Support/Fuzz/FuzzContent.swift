@@ -2,7 +2,8 @@ import Bytes
 import ChatModel
 
 /// `MessageContent` beside the plain codec of its parts, by which releases up to 0.4.0 read a
-/// command and wrote its row. Replicas of both must come to the same bytes. Only threads are new.
+/// command and wrote its row. Replicas of both must come to the same bytes. Threads and calls
+/// are new.
 package enum FuzzContent {
     private struct Parts {
         var text: String
@@ -11,6 +12,7 @@ package enum FuzzContent {
         var encrypted: [UInt8]?
         var media: [MediaReference] = []
         var thread: ThreadLink?
+        var call: VoiceCall?
     }
 
     static var samples: [MessageContent] {
@@ -28,9 +30,12 @@ package enum FuzzContent {
         ]
     }
 
-    /// Besides the samples: lengths that are longer than need be, and lists without an item.
+    /// Besides the samples: a call, lengths that are longer than need be, and empty lists.
     package static var seeds: [[UInt8]] {
-        samples.map(bytes) + [[0x81, 0, 0x61, 0], [1, 0x61, 7, 0x85, 0x80, 0, 0x80, 0, 0]]
+        let end = VoiceCallEnd(lengthMs: 300, participants: [Samples.id(1)])
+        let call = MessageContent(text: "a", call: VoiceCall(rings: true, hasVideo: true, end: end))
+        return (samples + [call]).map(bytes)
+            + [[0x81, 0, 0x61, 0], [1, 0x61, 7, 0x85, 0x80, 0, 0x80, 0, 0]]
     }
 
     /// Accepted if the input begins with content.
@@ -47,7 +52,8 @@ package enum FuzzContent {
             precondition(
                 content.text.utf8.elementsEqual(parts.text.utf8) && content.media == parts.media
                     && content.replyTo == parts.replyTo && content.mentions == parts.mentions
-                    && content.encrypted == parts.encrypted && content.thread == parts.thread,
+                    && content.encrypted == parts.encrypted && content.thread == parts.thread
+                    && content.call == parts.call,
                 "content has its parts")
             let entry = Entry(
                 conversation: Samples.id(5), seq: 1, m: 1, cid: nil, from: Samples.id(1), atMs: 1,
@@ -67,16 +73,17 @@ package enum FuzzContent {
     private static func read(_ reader: inout ByteReader) throws -> Parts {
         var parts = Parts(text: try text(&reader))
         let bits = try reader.readByte()
-        guard bits < 32 || (48..<64).contains(bits) else {
+        guard bits < 128, bits & 48 != 32 else {
             throw DecodeError.invalid(offset: 0, what: "bits")
         }
         if bits & 1 != 0 { parts.replyTo = try reader.readVarint() }
-        if bits >= 16 {
+        if bits & 16 != 0 {
             parts.thread = ThreadLink(
-                root: try reader.readVarint(), isAlsoInConversation: bits >= 48)
+                root: try reader.readVarint(), isAlsoInConversation: bits & 32 != 0)
         }
         if bits & 2 != 0 { parts.mentions = try reader.readIDs() }
         if bits & 8 != 0 { parts.encrypted = try reader.readPrefixedBytes() }
+        if bits & 64 != 0 { parts.call = try VoiceCall(from: &reader) }
         for _ in 0..<(bits & 4 == 0 ? 0 : try reader.readCount(max: reader.remaining / 20)) {
             var item = MediaReference(
                 blob: try reader.readID(), name: try text(&reader), type: try text(&reader),
@@ -112,12 +119,15 @@ package enum FuzzContent {
         out += [
             bits(
                 parts.replyTo != nil, !mentions.isEmpty, !media.isEmpty, parts.encrypted != nil,
-                parts.thread != nil, parts.thread?.isAlsoInConversation == true)
+                parts.thread != nil, parts.thread?.isAlsoInConversation == true, parts.call != nil)
         ]
         if let seq = parts.replyTo { out += varint(seq) }
         if let thread = parts.thread { out += varint(thread.root) }
         if !mentions.isEmpty { out += varint(mentions.count) + mentions.flatMap(\.bytes) }
         if let encrypted = parts.encrypted { out += prefixed(encrypted) }
+        var call = ByteWriter()
+        parts.call?.write(to: &call)
+        out += call.bytes
         if !media.isEmpty { out += varint(media.count) }
         for item in media {
             let look = item.look
