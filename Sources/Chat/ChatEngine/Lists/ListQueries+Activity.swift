@@ -31,12 +31,14 @@ extension ListQueries {
     ) throws -> Milliseconds? {
         guard let runs = try ReplyRuns(view, conversation),
             let newest = try ListRow.newestMessage(view, conversation, head),
-            newest.seq > member.joinedSeq, try runs.contains(newest.seq)
+            newest.seq > member.joinedSeq,
+            let run = try runs.runs(in: newest.seq..<newest.seq + 1, isReversed: true, limit: 1)
+                .first
         else { return nil }
         let expiredSeq = try RetentionRow.read(view, conversation).textSeq
         let start = min(max(member.joinedSeq, expiredSeq), newest.seq)
         let gap = try MessageGaps(view, conversation, passing: runs)
-            .gap(in: (start + 1)..<(newest.seq + 1), fromEnd: true)
+            .gap(in: (start + 1)..<max(start + 1, run.seqs.lowerBound), fromEnd: true)
         // An imported message may be older than the member's joining.
         return try [member.joinedSeq, gap.lowerBound - 1].filter { $0 > 0 }.map {
             times.shown(try view.existingEntry(conversation, $0).entry.atMs, of: $0)
