@@ -74,12 +74,16 @@ import Testing
     ) throws -> Bool {
         let before = model.conversations
         model.events = []
-        let answers = commands.map { model.apply($0) }
+        var states: [DumbChat] = []
+        let answers = commands.map { command in
+            defer { states.append(model) }
+            return model.apply(command)
+        }
         let results = try world.run(commands)
         for (index, command) in commands.enumerated() {
             try check(command, results[index], answers[index], hint)
         }
-        try compare(world.events, model, hint)
+        try compare(world.events, model, states, hint)
         let told = world.told.map(\.entry)
         for (id, room) in model.conversations {
             let new = room.entries.dropFirst(before[id]?.entries.count ?? 0)
@@ -108,7 +112,10 @@ import Testing
     }
 
     /// Live events reach only those who may read them, and tell of a message only to its readers.
-    private func compare(_ events: [Event], _ model: DumbChat, _ comment: Comment) throws {
+    /// `states` has the model after each command, since a later one may open the past to a member.
+    private func compare(
+        _ events: [Event], _ model: DumbChat, _ states: [DumbChat], _ comment: Comment
+    ) throws {
         let personal = events.filter { event in
             switch event {
             case .entry, .mark, .unlisted: false
@@ -126,7 +133,12 @@ import Testing
             let present = expected.present.filter { $0.value.floor <= entry.seq }
             #expect(present.keys.allSatisfy(audience.contains), comment)
             guard let target = entry.body.target else { continue }
-            #expect(audience.split(at: target).readers == readers(of: target), comment)
+            let rooms = states.compactMap { $0.conversations[entry.conversation] }
+            let then = try #require(rooms.first { $0.head >= entry.seq }, comment)
+            let readersThen = audience.members.filter {
+                then.members[$0].map(then.readable)?.contains(target) ?? false
+            }
+            #expect(audience.split(at: target).readers == readersThen, comment)
         }
     }
 
