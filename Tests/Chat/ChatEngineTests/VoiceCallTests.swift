@@ -158,7 +158,7 @@ extension World {
     @Test("A ring is pushed only as one, for 45 s, and until its end")
     mutating func pushes() throws {
         world = try World(accounts: 3)
-        let (group, device) = (try world.group([ann, bob]), Make.device(1))
+        let (group, device) = (try world.group([ann, bob]), Make.device(2))
         let subscription = PushSubscription(endpoint: "e", publicKey: [], secret: [], page: "")
         try world.run(.push(.subscribe(bob, device, subscription)))
         let seq = try world.ring(by: ann, in: group)
