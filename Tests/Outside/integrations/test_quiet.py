@@ -4,6 +4,7 @@ import io
 import json
 import time
 import zipfile
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from typing import Any
 from zoneinfo import ZoneInfo
@@ -11,6 +12,7 @@ from zoneinfo import ZoneInfo
 import pytest
 from bots import Scene, slack_id
 from conftest import StartNodes
+from json_socket import JSONSocket
 from nodes import Nodes
 from people import PASSWORD, Site
 from push_service import Inbox, PushService
@@ -30,9 +32,10 @@ def seen(viewer: Member, other: Member) -> Any:
     return viewer.get(f"/v1/users/{other.id}").get("availability", {})
 
 
-def server_ms(person: Member) -> int:
-    with person.connect() as live:
-        return int(live.ask({"ping": {}})["pong"]["serverTimeMs"])
+def server_ms(site: Site) -> int:
+    """It signs nobody in, since a leap of the clock ends the tokens from before it."""
+    with closing(JSONSocket(site.socket_url, site.trust)) as socket:
+        return int(json.loads(socket.receive(10))["hello"]["serverTimeMs"])
 
 
 def in_an_hour() -> str:
@@ -68,7 +71,7 @@ class Household:
         self.nodes.leap(int((to.timestamp() - time.time()) // 60) + 1 - self.nodes.minutes)
         for phone in self.phones:
             phone.seconds_ahead = self.nodes.minutes * 60
-        wait_until(lambda: server_ms(Member(self.site)) >= to.timestamp() * 1000, "the leap")
+        wait_until(lambda: server_ms(self.site) >= to.timestamp() * 1000, "the leap")
 
     def hears_boss(self) -> bool:
         """Whether both devices get a message of his. Her mother's always follows it."""
@@ -170,7 +173,7 @@ def test_a_resume_brings_new_names_before_statuses(site: Site) -> None:
     cleo = Member(site)
     cleo.say(room := cleo.direct(ben), "hello")
     ben.await_listed(room)
-    known = server_ms(ben)
+    known = server_ms(ben.site)
     cleo.change("PATCH", "/v1/me", {"displayName": "Cleo"})
     ada.change("PATCH", OWN, {"status": AWAY})
     with ben.resume(usersMs=known) as back:
