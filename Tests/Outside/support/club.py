@@ -104,7 +104,8 @@ def a_guest_visits(olga: Page, gus: Page) -> None:
     press(olga, "Back")
     sees(olga, "May I listen?")
     go_to(gus)
-    offered = ["Profile", "NotificationsOff", "Settings", "Sign out"]
+    offered = ["Your status", "Pause notifications", "Profile", "NotificationsOff"]
+    offered += ["Settings", "Sign out"]
     expect(gus.get_by_role("menuitem")).to_have_text(offered)
     expect(gus.locator("#new-direct")).to_be_hidden()
     gus.keyboard.press("Escape")

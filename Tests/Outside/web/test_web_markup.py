@@ -306,9 +306,11 @@ def test_the_page_shows_what_the_server_takes_a_text_to_show(page: Page) -> None
       const seen = (node) => node.nodeType === Node.TEXT_NODE
         ? node.data.replace(/\S/gu, node.parentNode.closest("s") ? "$&\u0336" : "$&")
         : [...node.childNodes].map(seen).join("");
+      const store = { conversations: new Map(), changed() {} };
       return texts.map((text) => {
-        const screen = textNodes({}, { text }, {}).map(seen).join(" ").replace(/\s+/g, " ").trim();
-        const lines = [false, true].map((bot) => wholeLine({}, { text }, { bot }));
+        const screen = textNodes(store, { text }, {}).map(seen).join(" ")
+          .replace(/\s+/g, " ").trim();
+        const lines = [false, true].map((bot) => wholeLine(store, { text }, { bot }));
         return [text, screen, ...new Set(lines)];
       });
     }"""

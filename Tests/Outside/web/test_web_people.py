@@ -326,6 +326,7 @@ def test_the_organisations_sign_in(serve: Serve, tabs: Tabs) -> None:
         pages = [
             "Profile",
             "Notifications",
+            "Quiet hours",
             "Looks",
             "Devices",
             "Encryption",
