@@ -120,7 +120,9 @@ def test_sound_camera_and_screen_arrive(
         before = page.evaluate(password)
         page.evaluate("dispatchEvent(new Event('online'))")
         page.wait_for_function(f"(before) => {password} !== before", arg=before)
-        wait_until(lambda: all(ask(one, IS_ON_NEW_PATH) for one in meeting.pages), "a new path")
+        # Chromium may keep a direct path for as long as it works. test_call_networks.py ends one.
+        if way != "direct":
+            wait_until(lambda: all(ask(one, IS_ON_NEW_PATH) for one in meeting.pages), "a new path")
         meeting.await_media("video")
         assert page.evaluate("connections.length") == 1
 
