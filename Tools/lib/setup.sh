@@ -20,7 +20,7 @@ smoke_packages=(python3 procps)
 released_packages=(xz-utils)
 outside_packages=(openssl util-linux nginx apache2-bin media-types chromium ffmpeg libheif-examples libimage-exiftool-perl faketime gcc zbar-tools oathtool iproute2 prometheus-alertmanager curl)
 slow_outside_packages=(testssl.sh firefox-esr webkit2gtk-driver xvfb prometheus snowball-data
-    btrfs-progs coturn)
+    btrfs-progs coturn libnginx-mod-stream)
 command -v java >/dev/null || slow_outside_packages+=(default-jdk-headless)
 packaging_packages=(dpkg-dev xz-utils ca-certificates)
 clean_root_packages=(debootstrap pebble openssl iproute2 python3)

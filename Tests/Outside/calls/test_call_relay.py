@@ -4,7 +4,6 @@ To see that a packet has not arrived, the tests send another behind it, and look
 """
 
 import itertools
-import os
 import socket
 import ssl
 import time
@@ -18,11 +17,11 @@ from urllib.parse import urlsplit
 import pytest
 from conftest import Keep, Serve, StartNodes
 from people import Site, chat
-from proxies import Certificate
+from proxies import Certificate, Nginx, printed_blocks
 from relays import Relay, Upstream, await_log, metric
 from rooms import Member
-from servers import Program, free_port, wait_until
-from turn_client import ALLOCATE, BINDING, Address, Refused, TurnClient, encode
+from servers import ROOT, Program, free_port, wait_until
+from turn_client import ALLOCATE, BINDING, Address, Refused, TurnClient, encode, talk
 
 Dial = Callable[..., TurnClient]
 
@@ -59,18 +58,6 @@ def dial() -> Iterator[Dial]:
             return client
 
         yield dial
-
-
-def talk(one: TurnClient, other: TurnClient) -> None:
-    """Packets pass both ways, first as indications and then through channels."""
-    for allow in (TurnClient.permit, TurnClient.bind):
-        allow(one, other.relayed)
-        allow(other, one.relayed)
-        for sender, receiver in ((one, other), (other, one)):
-            packets = [os.urandom(size) for size in (1, 2, 3, 100, 1201, 1200)]
-            for packet in packets:
-                sender.send(receiver.relayed, packet)
-            assert [receiver.receive() for _ in packets] == [(sender.relayed, p) for p in packets]
 
 
 def sockets(program: Program) -> set[str]:
@@ -110,6 +97,21 @@ def test_a_port_of_its_own_answers_from_the_address_asked(serve: Serve, dial: Di
     assert ann.binding() == ann.socket.getsockname()
     for way in ("udp", "tcp"):
         talk(ann, dial(("127.0.0.3", port), call.seat(call.bob), way))
+
+
+@pytest.mark.slow
+def test_packets_pass_through_the_manuals_block_for_nginx(
+    serve: Serve, own_folder: Path, keep: Keep, dial: Dial
+) -> None:
+    port, outer = free_port(), free_port()
+    call = Call(serve("--call-port", str(port)).sites[0])
+    (block,) = printed_blocks("nginx", ROOT / "docs/operate/calls.md")
+    block = block.replace("10.0.0.2:3478", f"127.0.0.1:{port}")
+    block = block.replace("listen 3478", f"listen 127.0.0.1:{outer}")
+    keep(Nginx(own_folder / "nginx", "", outer, stream=block))
+    ann = dial(("127.0.0.1", outer), call.seat(call.ann), "udp")
+    for way in ("udp", "tcp"):
+        talk(ann, dial(("127.0.0.1", outer), call.seat(call.bob), way))
 
 
 def test_ports_that_are_taken_do_not_stop_the_server(serve: Serve, dial: Dial) -> None:

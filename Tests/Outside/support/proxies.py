@@ -14,9 +14,9 @@ MODULES = Path("/usr/lib/apache2/modules")
 APACHE_DEFAULTS = ["mpm_event", "authz_core", "authz_host", "mime", "reqtimeout", "alias", "dir"]
 
 
-def printed_blocks(language: str) -> list[str]:
-    """The blocks of a language that "Behind a proxy" prints, in order."""
-    return re.findall(rf"^```{language}\n(.*?)^```", PAGE.read_text(), re.DOTALL | re.MULTILINE)
+def printed_blocks(language: str, page: Path = PAGE) -> list[str]:
+    """The blocks of a language that a page prints, in order."""
+    return re.findall(rf"^```{language}\n(.*?)^```", page.read_text(), re.DOTALL | re.MULTILINE)
 
 
 class Certificate:
@@ -85,7 +85,7 @@ def filled_in(block: str, server_port: int, certificate: Certificate) -> tuple[s
 class Nginx(Program):
     """nginx with a site's configuration, as a file in sites-enabled would have it."""
 
-    def __init__(self, folder: Path, site: str, port: int) -> None:
+    def __init__(self, folder: Path, site: str, port: int, stream: str = "") -> None:
         folder.mkdir(parents=True, exist_ok=True)
         self.errors = folder / "error.log"
         spools = "".join(
@@ -94,10 +94,11 @@ class Nginx(Program):
         )
         settings = folder / "nginx.conf"
         settings.write_text(
-            f"daemon off;\npid {folder}/pid;\nerror_log {self.errors} warn;\n"
+            ("load_module /usr/lib/nginx/modules/ngx_stream_module.so;\n" if stream else "")
+            + f"daemon off;\npid {folder}/pid;\nerror_log {self.errors} warn;\n"
             + ("user root;\n" if os.geteuid() == 0 else "")
             + "worker_rlimit_nofile 8192;\nevents { worker_connections 4096; }\n"
-            + f"http {{\naccess_log off;\n{spools}{site}\n}}\n"
+            + f"http {{\naccess_log off;\n{spools}{site}\n}}\n{stream}"
         )
         super().__init__(["nginx", "-p", str(folder), "-c", str(settings)], folder)
         self.wait_for(port, self.errors)

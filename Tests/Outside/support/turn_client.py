@@ -202,3 +202,15 @@ class TurnClient:
         while (packet := self.read())[4:20] != request[4:20]:
             self._data.append(packet)
         return Message.parse(packet)
+
+
+def talk(one: TurnClient, other: TurnClient) -> None:
+    """Packets pass both ways, first as indications and then through channels."""
+    for allow in (TurnClient.permit, TurnClient.bind):
+        allow(one, other.relayed)
+        allow(other, one.relayed)
+        for sender, receiver in ((one, other), (other, one)):
+            packets = [os.urandom(size) for size in (1, 2, 3, 100, 1201, 1200)]
+            for packet in packets:
+                sender.send(receiver.relayed, packet)
+            assert [receiver.receive() for _ in packets] == [(sender.relayed, p) for p in packets]
