@@ -95,7 +95,10 @@ struct OperatorAccess: Sendable {
 
         /// The token of the file or directory that the command was told.
         private func givenToken() throws -> String? {
-            guard let path = tokenPath else { return nil }
+            // A node that waits for its cluster has no token yet, and a container may have no data.
+            guard let path = tokenPath,
+                tokenFile != nil || FileManager.default.fileExists(atPath: path)
+            else { return nil }
             let text: String
             do { text = try TextFile.read(path) } catch { throw CommandFailure(error.description) }
             guard let token = RunningServer.token(in: text) else {

@@ -21,6 +21,11 @@ def test_a_ready_server_is_healthy(server: Server) -> None:
     assert health("--url", server.url) == (0, "ready\n")
 
 
+def test_a_url_needs_no_token(server: Server, own_folder: Path) -> None:
+    """The image names a data directory, also in a container that only asks another."""
+    assert health("--url", server.url, "--data", own_folder) == (0, "ready\n")
+
+
 def test_tls_needs_no_option(serve: Serve, certificate: Certificate) -> None:
     server = serve("--tls-certificate", str(certificate.chain), "--tls-key", str(certificate.key))
     assert health("--data", server.data) == (0, "ready\n")
@@ -39,6 +44,7 @@ def test_a_node_says_whom_it_waits_for(start_nodes: StartNodes) -> None:
     wait_until(lambda: listens(node.port), "it listens")
     wait_until(lambda: "waits for node" in health("--url", node.site.url)[1], "it names a node")
     assert health("--url", node.site.url)[0] == 1
+    assert "waits for node" in health("--data", node.data)[1]
 
 
 def test_a_node_says_that_a_name_does_not_resolve(start_nodes: StartNodes) -> None:
