@@ -22,6 +22,8 @@ GATEWAY = "10.88.0.1"
 DEVICES = {"null": "1 3", "zero": "1 5", "random": "1 8", "urandom": "1 9"}
 
 Service = dict[str, Any]
+# A published port: its host, its number, and "udp" or nothing.
+Place = tuple[str, int, str]
 Outcome = subprocess.CompletedProcess[str]
 
 
@@ -54,7 +56,7 @@ class Engine:
         inspect = ["skopeo", "inspect", "--config", "--raw", f"oci-archive:{archive}"]
         self.image = json.loads(run(*inspect))
         self.addresses: dict[str, str] = {}
-        self._published: dict[tuple[str, int], tuple[str, int]] = {}
+        self._published: dict[Place, tuple[str, int]] = {}
         self._count = 1
         # `ip netns` keeps its names in /run.
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
@@ -98,17 +100,38 @@ class Engine:
         return volume
 
     def publish(self, name: str, mapping: str) -> None:
-        """Forwards HOST:PORT:PORT to the container of that name. The tests need no UDP."""
-        if mapping.endswith("/udp"):
-            return
-        host, outer, inner = mapping.split(":")
-        place = (host, int(outer))
+        """Forwards HOST:PORT:PORT, or the same with /udp, to the container of that name."""
+        ports, _, protocol = mapping.partition("/")
+        host, outer, inner = ports.split(":")
+        place = (host, int(outer), protocol)
         is_new = place not in self._published
         self._published[place] = (name, int(inner))
-        if is_new:
-            in_background(self._forward, socket.create_server(place), place)
+        if is_new and protocol == "udp":
+            listener = socket.socket(type=socket.SOCK_DGRAM)
+            listener.bind(place[:2])
+            in_background(self._forward_datagrams, listener, place)
+        elif is_new:
+            in_background(self._forward, socket.create_server(place[:2]), place)
 
-    def _forward(self, listener: socket.socket, place: tuple[str, int]) -> None:
+    def _forward_datagrams(self, listener: socket.socket, place: Place) -> None:
+        """Gives each client a socket of its own towards the container, as docker-proxy does."""
+
+        def answer(server: socket.socket, client: tuple[str, int]) -> None:
+            with suppress(OSError):
+                while True:
+                    listener.sendto(server.recv(65_536), client)
+
+        servers: dict[tuple[str, int], socket.socket] = {}
+        while True:
+            data, client = listener.recvfrom(65_536)
+            if client not in servers:
+                name, port = self._published[place]
+                servers[client] = socket.socket(type=socket.SOCK_DGRAM)
+                servers[client].connect((self.addresses[name], port))
+                in_background(answer, servers[client], client)
+            servers[client].send(data)
+
+    def _forward(self, listener: socket.socket, place: Place) -> None:
         def copy(source: socket.socket, sink: socket.socket) -> None:
             with suppress(OSError):
                 while data := source.recv(65_536):

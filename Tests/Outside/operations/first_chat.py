@@ -5,6 +5,7 @@ first_chat.py --url URL --authority PEM sign-up LINK      makes ann's account wi
 first_chat.py --url URL --authority PEM stranger          tries to sign up without one; it must be refused
 first_chat.py --url URL --authority PEM write             ann writes to bea
 first_chat.py --url URL --authority PEM read              bea reads it; standard input has what made her account
+first_chat.py --url URL --authority PEM call              the two exchange packets through the relay; the same input
 """
 
 import argparse
@@ -15,7 +16,12 @@ import sys
 import urllib.error
 import urllib.request
 import uuid
+from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+from turn_client import TurnClient, talk
 
 PASSWORD = "correct horse battery"
 TEXT = "good morning from a server of one's own"
@@ -67,13 +73,32 @@ def conversation(server: Server, token: str, other: str) -> str:
     return str(made["id"])
 
 
+def call(server: Server, path: str, caller: str, callee: str) -> None:
+    """Two tokens begin a call among the entries at `path`, and use the relay as browsers do."""
+    body = {"text": "Call", "cid": str(uuid.uuid4()), "call": {}}
+    seq = server.expect("POST", path, body, caller)["seq"]
+
+    def dial(token: str, transport: str) -> TurnClient:
+        seat = server.expect("POST", f"{path}/{seq}/call/seat", {}, token)["relay"]
+        url = urlsplit(seat.get("node") or server.url)
+        tls = server.context if url.scheme == "https" else None
+        # The servers of these trials have no IPv6.
+        place = ("127.0.0.1" if url.hostname == "localhost" else str(url.hostname), url.port or 443)
+        client = TurnClient(place, seat["username"], seat["credential"], transport, tls)
+        client.allocate()
+        return client
+
+    with dial(caller, "udp") as one, dial(callee, "tcp") as other:
+        talk(one, other)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("--url", required=True)
     parser.add_argument("--authority", required=True)
-    parser.add_argument("act", choices=["sign-up", "stranger", "write", "read"])
+    parser.add_argument("act", choices=["sign-up", "stranger", "write", "read", "call"])
     parser.add_argument("link", nargs="?", default="")
     options = parser.parse_args()
     server = Server(options.url, options.authority)
@@ -101,6 +126,10 @@ def main() -> None:
         plan = {"zone": "America/St_Johns", "periods": [{"days": [1], "endMinute": 420}]}
         server.expect("PATCH", "/v1/me/availability", {"plan": plan}, token)
         print("ann has written to bea, and has set quiet hours")
+    elif options.act == "call":
+        ann, bea = server.sign_in("ann", PASSWORD), server.sign_in("bea", first_password())
+        call(server, f"/v1/conversations/{conversation(server, ann, 'bea')}/entries", ann, bea)
+        print("ann and bea have talked through the relay, by UDP and TLS")
     else:
         token = server.sign_in("bea", first_password())
         place = conversation(server, token, "ann")

@@ -28,7 +28,7 @@ from pathlib import Path
 
 import yaml
 from containers import GATEWAY, Container, Engine, Service, run, wait_until
-from first_chat import PASSWORD, Server, conversation
+from first_chat import PASSWORD, Server, call, conversation
 
 PROJECT = Path(__file__).resolve().parents[3]
 BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
@@ -57,15 +57,21 @@ class Chat:
         assert server.call("POST", "/v1/accounts", account)[0] == 403, "strangers get in"
         self.token = server.expect("POST", "/v1/accounts", account | {"invite": code})["token"]
         node.magpie("admin", "user", "make-admin", "ann")
-        node.magpie("admin", "user", "add", "bea")
+        self.bea = json.loads(node.magpie("admin", "user", "add", "bea", "--json"))
         self.path = f"/v1/conversations/{conversation(server, self.token, 'bea')}/entries"
         self.texts: list[str] = []
 
     def write(self, url: str) -> None:
         """Sends a message, and again while the cluster elects a leader."""
-        self.texts.append(f"message {len(self.texts)}")
+        self.texts.append(f"message {len(self.texts):02}")
         body = {"text": self.texts[-1], "cid": str(uuid.uuid4())}
         wait_until(lambda: Server(url).call("POST", self.path, body, self.token)[0] < 300, "sent")
+
+    def call(self, url: str) -> None:
+        """Rings Bea, and talks to her through the published ports."""
+        server = Server(url)
+        call(server, self.path, self.token, server.sign_in("bea", self.bea["password"]))
+        self.texts.insert(0, "Call")
 
     def check(self, url: str) -> None:
         entries = Server(url).expect("GET", self.path, token=self.token)["entries"]
@@ -102,7 +108,7 @@ def try_same_bytes(engine: Engine, archive: Path) -> None:
 
 
 def try_one_node(engine: Engine, archive: Path) -> None:
-    """compose.yaml serves as an ordinary user, and keeps a message over a restart and a restore."""
+    """compose.yaml serves chat and calls without root, and outlives a restart and a restore."""
     [(name, service)] = services(archive, "compose.yaml").items()
     url = service["environment"]["MAGPIE_PUBLIC_URL"]
     node = Container(engine, name, service)
@@ -112,6 +118,7 @@ def try_one_node(engine: Engine, archive: Path) -> None:
     assert not (node.process / "root/bin/sh").exists(), "it sees this machine's files"
     chat = Chat(node)
     chat.write(url)
+    chat.call(url)
     node.magpie("backup", "--out", service["environment"]["MAGPIE_BACKUPS"])
     stop_cleanly(node)
     assert " warning " not in node.log.read_text() and " error " not in node.log.read_text()
@@ -300,6 +307,7 @@ def try_three_nodes(engine: Engine, archive: Path) -> None:
     chat = Chat(nodes[0])
     for url in urls:
         chat.write(url)
+        chat.call(url)
     verify = {
         "command": ["admin", "erasure", "verify", "never written", "--url", urls[0]],
         "network_mode": "host",
