@@ -3,7 +3,7 @@ package import ChatModel
 
 /// A node's answer to a ``BackupRequest``.
 ///
-/// Layout: docs/formats/operator-calls.md.
+/// Layout: docs/formats/between-nodes.md.
 package enum BackupAnswer: Equatable, Portable {
     case begun(pin: UInt64, Origin)
     /// None at the end.

@@ -6,7 +6,7 @@ import ShardStore
 /// What nodes say to each other about files, on their bulk channels. Any frame may be lost or come
 /// twice.
 ///
-/// Layout: docs/formats/peer-frames.md.
+/// Layout: docs/formats/between-nodes.md.
 package enum MediaFrame: Equatable, Sendable {
     /// Asks for bytes of the blob under one of these names.
     case ask(number: UInt64, names: [BlobHash], range: Range<UInt64>)

@@ -1,4 +1,4 @@
-/// Why bytes of end-to-end encryption were refused. Layouts: docs/formats/encryption.md.
+/// Why bytes of end-to-end encryption were refused. Layouts: docs/api/encryption.md.
 package enum FailedCheck: String, Error, Sendable {
     /// The bytes do not have their format's layout.
     case malformed

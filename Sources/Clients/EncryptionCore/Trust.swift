@@ -1,7 +1,7 @@
 package import ChatModel
 
 /// Whom a device writes to in one conversation: what it remembers, and the steps before writing as
-/// a function of that and of what the server claims. See docs/formats/encryption.md.
+/// a function of that and of what the server claims. See docs/api/encryption.md.
 package struct Trust: Equatable, Sendable {
     /// What the device does next.
     package enum Step: Equatable, Sendable {

@@ -71,7 +71,7 @@ package final class SlackService: Sendable {
         do {
             guard let perform = Methods.all[method] else {
                 let isDialog = method.hasPrefix("views.") || method.hasPrefix("dialog.")
-                let list = "docs/formats/slack-api.md lists the methods that Magpie has"
+                let list = "docs/api/slack-api.md lists the methods that Magpie has"
                 throw SlackError("unknown_method", isDialog ? Controls.explanation : list)
             }
             // With a token in the head, a stranger's body is never read.

@@ -7,7 +7,7 @@ import WireProtocol
 /// The plaintext of a push: a declarative notification, which Safari shows by itself and other
 /// browsers hand to the service worker. The server has no texts in any language.
 ///
-/// Fields: docs/formats/push-protocol.md.
+/// Fields: docs/api/push-protocol.md.
 struct PushPayload {
     /// How much of a message a push holds.
     enum Form {

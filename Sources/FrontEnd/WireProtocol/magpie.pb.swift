@@ -9,7 +9,7 @@
 //   https://github.com/apple/swift-protobuf/
 
 /// What clients and servers say to each other, version 1. Two encodings of the same messages:
-/// protobuf's binary form and its JSON mapping. Meanings and rules: docs/formats/client-protocol.md.
+/// protobuf's binary form and its JSON mapping. Meanings and rules: docs/api/client-protocol.md.
 ///
 /// Rules of this file:
 /// - Identifiers are UUID text in both encodings; numbers that count entries are 64 bits wide.

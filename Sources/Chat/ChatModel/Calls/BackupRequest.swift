@@ -2,7 +2,7 @@ package import Bytes
 
 /// What a backup asks of a node.
 ///
-/// Layout: docs/formats/operator-calls.md.
+/// Layout: docs/formats/between-nodes.md.
 package enum BackupRequest: Equatable, Portable {
     /// Pins the rows, behind a read barrier on all shards.
     case begin

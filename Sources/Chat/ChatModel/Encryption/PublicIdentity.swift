@@ -1,7 +1,7 @@
 /// The public half of a person's identity: a point for signing and one for agreement.
 ///
 /// The types of this folder know layouts and do no cryptography: whether a point is on the curve,
-/// or a signature holds, is for their callers to check. Layouts: docs/formats/encryption.md.
+/// or a signature holds, is for their callers to check. Layouts: docs/api/encryption.md.
 package struct PublicIdentity: Hashable, Sendable {
     /// Bytes of an uncompressed P-256 point.
     package static let pointBytes = 65

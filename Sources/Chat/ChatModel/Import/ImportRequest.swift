@@ -3,7 +3,7 @@ package import Bytes
 /// What `magpie import` asks of a node. A key names something of the other program, and always
 /// stands for the same account or conversation here.
 ///
-/// Layout: docs/formats/operator-calls.md.
+/// Layout: docs/formats/between-nodes.md.
 package enum ImportRequest: Equatable, Portable {
     /// Finds or makes the account of an author. `account` is the user name of one that exists.
     /// A guest's account is restricted.

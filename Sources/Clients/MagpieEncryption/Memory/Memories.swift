@@ -17,7 +17,7 @@ struct OwnKeys: Sendable {
     }
 }
 
-/// What a device remembers for one user, and its records. Layout: docs/formats/encryption.md.
+/// What a device remembers for one user, and its records. Layout: docs/api/encryption.md.
 struct Memories: Sendable {
     /// What is saved as one record.
     enum Part: Hashable, Comparable {

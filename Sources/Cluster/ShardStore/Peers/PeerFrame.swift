@@ -7,7 +7,7 @@ import Replication
 ///
 /// Nodes trust each other: the transport has checked who they are.
 ///
-/// Layout: docs/formats/peer-frames.md.
+/// Layout: docs/formats/between-nodes.md.
 enum PeerFrame: Equatable, Sendable {
     case raft([GroupMessage])
     case propose(ForwardedBatch)

@@ -2,7 +2,7 @@ package import Bytes
 
 /// The first byte of every frame between two nodes, and the way that the frame takes.
 ///
-/// Layout: docs/formats/peer-frames.md.
+/// Layout: docs/formats/between-nodes.md.
 package enum PeerFrameKind: UInt8, CaseIterable, Sendable {
     case formationAsk = 1
     case formation = 2

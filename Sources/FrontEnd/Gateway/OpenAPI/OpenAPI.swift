@@ -12,7 +12,7 @@ enum OpenAPI {
             64-bit integers are decimal strings, and fields that end in `Ms` count milliseconds. \
             Answers omit fields that have their default value (empty, zero or false), and later \
             versions may add fields. Every GET also works as HEAD. Live events come over the \
-            WebSocket at `/v1/ws`, which `docs/formats/client-protocol.md` describes, together \
+            WebSocket at `/v1/ws`, which `docs/api/client-protocol.md` describes, together \
             with the protobuf encoding of these calls.
             """
 

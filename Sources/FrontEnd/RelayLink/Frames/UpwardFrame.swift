@@ -3,7 +3,7 @@ package import ChatModel
 
 /// What a relay says to its node. It names a socket and never a user: the node knows whose it is.
 ///
-/// Layout: docs/formats/relay-link.md.
+/// Layout: docs/formats/between-nodes.md.
 package struct UpwardFrame: Equatable, PortableRecord {
     /// What the socket asks or tells. The first three are answered, under the frame's number.
     package enum Body: Equatable, Portable {

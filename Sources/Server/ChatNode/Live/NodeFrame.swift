@@ -7,7 +7,7 @@ import ShardStore
 /// The frames between two nodes that do not concern their stores: how a cluster forms, presence,
 /// typing and the signals of calls.
 ///
-/// Layout: docs/formats/peer-frames.md.
+/// Layout: docs/formats/between-nodes.md.
 enum NodeFrame: Equatable, Sendable {
     case formationAsk
     case formation(Formation?)

@@ -7,7 +7,7 @@ import Secrets
 /// No server hands a code out. `magpie admin invite-node` derives it from a key in the node's data
 /// directory, so the operator's token alone, which a removed node has too, lets nobody in.
 ///
-/// Layout: docs/formats/joining.md.
+/// Layout: docs/formats/between-nodes.md.
 package struct JoinCode: Equatable, Sendable {
     private static let version: UInt8 = 1
     private static let proofBytes: Int = 16

@@ -1,6 +1,6 @@
 import Foundation
 
-/// What a machine asks of the node that invited it, in JSON. See docs/formats/joining.md.
+/// What a machine asks of the node that invited it, in JSON. See docs/formats/between-nodes.md.
 struct JoinQuestion: Codable, Sendable {
     /// The program's version. Every release keeps this member, so that it can refuse the others.
     var release: String

@@ -9,7 +9,7 @@ import Synchronization
 /// barrier, which takes milliseconds. Only if one stays silent does it outwait the
 /// ``AccountLeases``.
 ///
-/// Layout: docs/formats/peer-frames.md.
+/// Layout: docs/formats/between-nodes.md.
 package final class RollCall: Sendable {
     private struct Call {
         var present: Set<NodeNumber> = []

@@ -7,7 +7,7 @@ package import ShardStore
 /// What one end of a link between a node and its source has said in one turn. Frames are numbered,
 /// and a gap ends the link.
 ///
-/// Layout: docs/formats/source-link.md.
+/// Layout: docs/formats/between-nodes.md.
 package struct SourceFrame<Note: SourceNote>: PortableRecord {
     var link: UInt64
     var number: UInt64

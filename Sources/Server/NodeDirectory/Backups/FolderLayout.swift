@@ -51,7 +51,8 @@ package struct FolderLayout {
             ? "'magpie rollback' refuses" : "repairs, 'magpie recover' and 'magpie rollback' refuse"
         return
             "\(finding(folders)). The node runs that way, but \(commands) to work across mounts. "
-            + "Upgrades take no checkpoint, so make a backup before each. See docs/operate/disks.md"
+            + "Upgrades take no checkpoint, so make a backup before each. "
+            + "See docs/operate/repairs.md"
     }
 
     /// Throws if a command would have to move one of these `names` from another mount.
@@ -61,7 +62,7 @@ package struct FolderLayout {
         throw StartFailure(
             "\(finding(folders)), and this command cannot replace data across mounts. Nothing "
                 + "was changed. Copy all to one disk with 'cp -aL \(directory) NEW', and run this "
-                + "on NEW; see docs/operate/disks.md")
+                + "on NEW; see docs/operate/repairs.md")
     }
 
     private func finding(_ folders: [String]) -> String {

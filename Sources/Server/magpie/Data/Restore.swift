@@ -17,7 +17,7 @@ struct Restore: DestroyingCommand {
             with empty directories, and they are filled from it. One lost disk of a cluster needs \
             no restore. What later backups or the old data directory show as erased, closed or \
             protected stays so. If a part of the backup is damaged, it restores the rest, says \
-            what is lost, and ends with 1. See docs/operate/restoring.md.
+            what is lost, and ends with 1. See docs/operate/backups.md.
 
             Examples:
               magpie restore --from /mnt/backup/magpie --data /var/lib/magpie

@@ -1,7 +1,7 @@
 // End-to-end encryption as the rest of the client sees it: `store.encryption`. The store loads this
 // only for an account or a conversation that has encryption.
 //
-// docs/formats/encryption.md has the formats and the rules. The parts here have one job each:
+// docs/api/encryption.md has the formats and the rules. The parts here have one job each:
 //
 //   device     The user's own identities.
 //   memory     The pins, and the trust in each conversation.

@@ -1,4 +1,4 @@
-// The building blocks of docs/formats/encryption.md, on top of WebCrypto. Bytes are Uint8Arrays.
+// The building blocks of docs/api/encryption.md, on top of WebCrypto. Bytes are Uint8Arrays.
 import { Failure } from "../data/failure.js";
 
 const NONCE_BYTES = 12;

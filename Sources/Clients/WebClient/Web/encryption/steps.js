@@ -1,4 +1,4 @@
-// Runs the steps of "Before writing" in docs/formats/encryption.md against the server. trust.js
+// Runs the steps of "Before writing" in docs/api/encryption.md against the server. trust.js
 // decides; this loads what it needs, remembers the outcome, and renews key epochs.
 //
 // One tab at a time runs the steps of a conversation. Otherwise one of them could judge a newer

@@ -1,4 +1,4 @@
-// Whom a device writes to: steps 2 to 6 of "Before writing" in docs/formats/encryption.md. Nothing
+// Whom a device writes to: steps 2 to 6 of "Before writing" in docs/api/encryption.md. Nothing
 // here does I/O or changes its arguments.
 //
 // `pins` and `members` are {user: identity}, and `replaced` has the ids of the members whose

@@ -1,4 +1,4 @@
-// The format of an encrypted file (docs/formats/encryption.md). Files are Blobs, and only one piece
+// The format of an encrypted file (docs/api/encryption.md). Files are Blobs, and only one piece
 // at a time is in the page's memory.
 import {
   areEqual,
