@@ -3,13 +3,14 @@ package import ChatModel
 
 /// A node's answer to a ``BackupRequest``.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package enum BackupAnswer: Equatable, Portable {
     case begun(pin: UInt64, Origin)
     /// None at the end.
     case records([BlobRecord])
     /// Packed rows, and the key to go on from unless the keyspace is at its end.
     case rows([UInt8], next: [UInt8]?)
+    /// At most 1 MiB.
     case piece([UInt8])
     /// The pin has ended or the file was deleted: the backup must begin again.
     case gone

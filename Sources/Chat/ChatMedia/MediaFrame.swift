@@ -6,18 +6,20 @@ import ShardStore
 /// What nodes say to each other about files, on their bulk channels. Any frame may be lost or come
 /// twice.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package enum MediaFrame: Equatable, Sendable {
-    /// Asks for bytes of the blob under one of these names.
+    /// Asks for bytes of the blob under one of these names. The first that can be read counts.
     case ask(number: UInt64, names: [BlobHash], range: Range<UInt64>)
     /// The answer; nil when the node can't read them.
     case piece(number: UInt64, [UInt8]?)
     /// The sender has this upload, and waits for a copy to be made.
     case offer(BlobRecord)
     case reply(BlobID, Reply)
+    /// Sent every second if something has changed, and otherwise every five seconds.
     case report(MediaReport)
     /// An operator wants every file read.
     case verify
+    /// Sent every second while each file is kept on three nodes.
     case stock(StockReport)
     /// The sender wants to drop these files, by the map of an epoch.
     case inquiry(number: UInt64, epoch: UInt64, [BlobRecord])

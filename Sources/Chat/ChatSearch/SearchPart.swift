@@ -6,7 +6,7 @@ import SearchIndex
 /// The first hits in some shards. All of them are for the asker's eyes, so neither a merge nor its
 /// cursor tells of others.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 struct SearchPart: PortableRecord {
     struct Hit: Portable {
         let position: SearchPosition

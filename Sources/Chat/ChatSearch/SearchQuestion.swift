@@ -5,7 +5,7 @@ import SearchIndex
 
 /// Which are the first hits of a query behind some place?
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 struct SearchQuestion: ShardQuestion {
     typealias Part = SearchPart
     static let kind = QuestionKind.search

@@ -5,7 +5,7 @@ import SearchIndex
 
 /// What the parts of a search share, so that all understand the query and score its hits alike.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 struct SearchTerms: Portable {
     /// Asks a part for its own.
     struct Question: ShardQuestion {

@@ -3,7 +3,7 @@ import ChatEngine
 import ChatModel
 import SearchIndex
 
-/// A query that has hits, for one that has none. Layout: docs/formats/between-nodes.md.
+/// A query that has hits, for one that has none.
 struct Suggestion: PortableRecord {
     /// Asks a part for its own.
     struct Question: ShardQuestion {

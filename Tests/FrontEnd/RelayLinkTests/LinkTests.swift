@@ -17,7 +17,7 @@ import Testing
             LinkBench.identity(user))
     }
 
-    @Test("Frames have the bytes of their page")
+    @Test("Frames keep their bytes")
     func golden() {
         #expect(
             Hex.encode(UpwardFrame(number: 7, socket: 65, .detach(isClean: true)).packed)

@@ -195,7 +195,7 @@ def own_key(machine):
 
 
 def ask(peer, machine, question):
-    """What a node answers to a question of docs/formats/between-nodes.md."""
+    """What a node answers to a question of JoinMessages.swift."""
     body = json.dumps(question).encode()
     greeting = b"MAGPIEPL" + struct.pack("<HBBH", 2, 4, 0, len(body)) + body
     checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits(greeting, ctypes.c_size_t(len(greeting)))

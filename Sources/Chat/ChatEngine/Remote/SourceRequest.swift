@@ -23,7 +23,7 @@ extension ShardVersion {
 
 /// What a read asks of the source of some shards.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package struct SourceRequest: Equatable, PortableRecord {
     /// What is asked.
     package enum Body: Equatable, Portable {

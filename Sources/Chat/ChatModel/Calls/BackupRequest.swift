@@ -2,7 +2,7 @@ package import Bytes
 
 /// What a backup asks of a node.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package enum BackupRequest: Equatable, Portable {
     /// Pins the rows, behind a read barrier on all shards.
     case begin
@@ -12,11 +12,12 @@ package enum BackupRequest: Equatable, Portable {
     case rows(pin: UInt64, keyspace: UInt8, from: [UInt8])
     /// The next bytes of a file.
     case piece(BlobID, offset: UInt64)
-    /// A backup is complete.
+    /// A backup is complete, so the node renews the time of its file `last-backup`.
     case end
     /// The settings that a backup by hand follows.
     case terms
-    /// What a place holds now, as the bytes of a `PlaceRecord`.
+    /// What a place holds now, as the bytes of a `PlaceRecord`. A record without backups removes
+    /// the place from the node's list.
     case note([UInt8])
 
     package init(from reader: inout ByteReader) throws(DecodeError) {

@@ -3,11 +3,12 @@ package import Bytes
 /// What `magpie import` asks of a node. A key names something of the other program, and always
 /// stands for the same account or conversation here.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package enum ImportRequest: Equatable, Portable {
     /// Finds or makes the account of an author. `account` is the user name of one that exists.
-    /// A guest's account is restricted.
+    /// A guest's account is restricted, which needs level 5.
     case person(key: String, name: String, wish: String, account: String?, isGuest: Bool = false)
+    /// Finds or makes a conversation, and adds those listed who have never been its members.
     case conversation(key: String, ImportedConversation)
     /// Which of these messages have not come yet.
     case lacking(ConversationID, [ClientMessageID])

@@ -4,8 +4,6 @@ package import Replication
 
 /// What a node can do at present: sync, reach its peers, and take writes. Each node judges itself,
 /// and tells the others with its ``Gossip``.
-///
-/// Layout: docs/formats/between-nodes.md.
 package struct Health: Equatable, PortableRecord {
     /// How long the syncs of the log take.
     package enum Disk: UInt8, PortableCase {

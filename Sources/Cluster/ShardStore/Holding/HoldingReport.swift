@@ -5,7 +5,7 @@ import RaftCore
 /// What a node tells the others of its replicas, each second, while some node lacks some shard.
 /// Whoever is outside a Raft group learns all that it knows of the group from these.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 struct HoldingReport: Equatable, PortableRecord {
     /// A group as its leader sees it, once it has committed an entry of its own term.
     struct Lead: Equatable, PortableRecord {

@@ -5,9 +5,10 @@ import Replication
 
 /// The frames between the stores of two nodes. ``PeerFrameKind`` also lists those of the service.
 ///
-/// Nodes trust each other: the transport has checked who they are.
+/// Nodes trust each other: the transport has checked who they are. The bytes are in
+/// PeerFrameCodec.swift. The asking node chooses a `request`, and the answer repeats it.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 enum PeerFrame: Equatable, Sendable {
     case raft([GroupMessage])
     case propose(ForwardedBatch)
@@ -26,9 +27,11 @@ enum PeerFrame: Equatable, Sendable {
     /// Commands of one shard that a node sends to the shard's leader.
     struct ForwardedBatch: Equatable, Sendable {
         let request: UInt64
-        /// Names the forwarding window: once one of its batches is refused, the rest are.
+        /// Names the forwarding window by the request of its first batch. Once one of its batches
+        /// is refused, the rest are.
         let window: UInt64
         let shard: GroupID
+        /// The map by which the sender routed the batch.
         let epoch: UInt64
         let commands: CommandList
     }
@@ -60,7 +63,10 @@ struct SnapshotCursor: Equatable, Sendable {
     /// The sender's name for the pinned state; 0: pin one.
     var export: UInt64
     var keyspace: UInt8
-    /// Which of the shard's ranges.
+    /// Which of the shard's ranges; the receiver goes through them within each keyspace. Without
+    /// splits, range 0 has the rows of the shard's slots, and range 1 those of the shard as a
+    /// whole. The meta shard has only the latter, as range 0. A shard that holds only accounts or
+    /// only conversations sends an empty chunk for its slots in the keyspaces of the other kind.
     var range: UInt8
     /// Rows behind this key are wanted.
     var lastKey: [UInt8]

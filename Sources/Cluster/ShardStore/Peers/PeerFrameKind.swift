@@ -1,8 +1,9 @@
 package import Bytes
 
-/// The first byte of every frame between two nodes, and the way that the frame takes.
+/// The first byte of every frame between two nodes, and the way that the frame takes. Kind 9
+/// is not used.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package enum PeerFrameKind: UInt8, CaseIterable, Sendable {
     case formationAsk = 1
     case formation = 2

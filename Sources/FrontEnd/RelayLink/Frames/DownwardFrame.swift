@@ -4,7 +4,7 @@ package import Session
 
 /// What a node says to a relay. ``DownwardWriter`` and ``DownwardReader`` have its bytes.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package enum DownwardFrame: Equatable, Sendable {
     /// The first frame: what the relay's sessions are to say and take in the node's name.
     case welcome(node: String, epoch: UInt64, Limits)

@@ -3,7 +3,7 @@ package import ChatModel
 
 /// What a relay says to its node. It names a socket and never a user: the node knows whose it is.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package struct UpwardFrame: Equatable, PortableRecord {
     /// What the socket asks or tells. The first three are answered, under the frame's number.
     package enum Body: Equatable, Portable {
@@ -11,11 +11,13 @@ package struct UpwardFrame: Equatable, PortableRecord {
         case request([UInt8])
         case changes(since: FeedPosition, after: ConversationID?)
         case feedPosition
+        /// Starts the delivery of the user's events to the socket.
         case attach
         case detach(isClean: Bool)
         case refreshPresence(isActive: Bool)
         case typing(ConversationID)
         case unwatch(conversations: [ConversationID], users: [UserID])
+        /// The client has missed changes of names and pictures since this time.
         case missesProfiles(sinceMs: Milliseconds)
 
         package init(from reader: inout ByteReader) throws(DecodeError) {
@@ -51,6 +53,7 @@ package struct UpwardFrame: Equatable, PortableRecord {
         }
     }
 
+    /// Each direction counts its frames from 1.
     var number: UInt64
     var socket: UInt64
     var body: Body

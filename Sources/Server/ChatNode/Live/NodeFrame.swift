@@ -7,17 +7,19 @@ import ShardStore
 /// The frames between two nodes that do not concern their stores: how a cluster forms, presence,
 /// typing and the signals of calls.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 enum NodeFrame: Equatable, Sendable {
     case formationAsk
     case formation(Formation?)
     case presence([PresenceNote])
     case typing(ConversationID, UserID, thread: EntrySequence? = nil)
-    /// See ``VoiceCallSignals``.
+    /// See ``VoiceCallSignals``. Without `hearers`, each node finds them among its sockets. `relay`
+    /// is the node whose relay the sender has chosen for the call; see ``OngoingCalls``.
     case signal(CallSignal, hearers: [UserID]?, relay: NodeNumber)
     /// Asks for ``leases(ring:_:)``.
     case leasesAsk
-    /// All of the sender's sockets whose users the receiver owns in the ring with this tag.
+    /// All of the sender's sockets whose users the receiver owns in the ring with this tag. They
+    /// are sent when the owner asks, on a new connection, and when the owners change.
     case leases(ring: UInt64, [PresenceNote])
     /// Asks an owner how these users are, and to tell of changes for a while.
     case subscribe(request: UInt64, [UserID])

@@ -5,7 +5,7 @@ package import ShardStore
 /// What a node tells the others of its work and its rows, each second, while shards of
 /// conversations live on three nodes. Rates are averages over ``windowMs``.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package struct NodeWork: Equatable, PortableRecord {
     /// A shard for which the node answers from its own rows.
     package struct Shard: Equatable, PortableRecord {

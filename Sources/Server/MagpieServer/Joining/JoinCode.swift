@@ -7,7 +7,10 @@ import Secrets
 /// No server hands a code out. `magpie admin invite-node` derives it from a key in the node's data
 /// directory, so the operator's token alone, which a removed node has too, lets nobody in.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Its 57 bytes are the version (1), the fingerprint (32), the invitation (4), the proof (16), and
+/// the start of the SHA-256 of all these (4), which catches typing errors.
+///
+/// Overview: docs/formats/between-nodes.md.
 package struct JoinCode: Equatable, Sendable {
     private static let version: UInt8 = 1
     private static let proofBytes: Int = 16

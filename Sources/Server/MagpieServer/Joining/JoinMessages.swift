@@ -8,6 +8,7 @@ struct JoinQuestion: Codable, Sendable {
     var isTrial: Bool
     var invitation: UInt32
     var proof: Data
+    /// Where nodes reach the machine. Clients reach it at ``url``.
     var peer: String
     var url: String
     var region: String?

@@ -8,8 +8,6 @@ import Synchronization
 /// Finds out when no node trusts its rows as they were before now. It asks all nodes to pass a read
 /// barrier, which takes milliseconds. Only if one stays silent does it outwait the
 /// ``AccountLeases``.
-///
-/// Layout: docs/formats/between-nodes.md.
 package final class RollCall: Sendable {
     private struct Call {
         var present: Set<NodeNumber> = []

@@ -7,10 +7,12 @@ package import ShardStore
 /// What one end of a link between a node and its source has said in one turn. Frames are numbered,
 /// and a gap ends the link.
 ///
-/// Layout: docs/formats/between-nodes.md.
+/// Overview: docs/formats/between-nodes.md.
 package struct SourceFrame<Note: SourceNote>: PortableRecord {
+    /// A random id that the asking node chooses. Frame 0 with another id replaces the link.
     var link: UInt64
     var number: UInt64
+    /// A frame without notes is a heartbeat.
     var notes: [Note] = []
 
     init(link: UInt64, number: UInt64, notes: [Note]) {

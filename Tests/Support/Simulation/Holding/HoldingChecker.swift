@@ -26,7 +26,7 @@ final class HoldingChecker: @unchecked Sendable {
         var promised: [ReplicaID: (term: Term, index: LogIndex)] = [:]
     }
 
-    /// The first byte of what a source sends; see docs/formats/between-nodes.md.
+    /// The first byte of what a source sends: `PeerFrameKind.fromSource`.
     static let sourceFrameKind: UInt8 = 22
 
     private unowned let world: SimulatedWorld
