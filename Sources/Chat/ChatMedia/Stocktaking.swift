@@ -10,6 +10,9 @@ import Synchronization
 /// Rows decide, bytes follow. This compares the two: a record without bytes is fetched, the bytes
 /// of a deleted file go at once, and bytes that no row knows go after a day. Bytes that belong
 /// on other nodes are ``Surplus``.
+///
+/// A comparison holds only the names of one volume's blobs at a time, and those of the files that
+/// are missing or surplus.
 // Confined to the upkeep lane, but for `claim`.
 final class Stocktaking: @unchecked Sendable {
     private static let interval = Duration.seconds(3_600)

@@ -13,6 +13,8 @@ import WireProtocol
 /// Answers keep the order of their requests. A transfer behind a request that the router still has
 /// goes to the router too. Whatever arrives behind a transfer waits here, and no more is read from
 /// the socket while something waits.
+///
+/// A rule for all requests must be written twice: here and in ``FrontDesk``.
 final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias InboundOut = HTTPServerRequestPart

@@ -6,6 +6,11 @@ import Synchronization
 /// A sync, a log entry and the threads that they wake cost the same for one upload as for many. So
 /// a lane takes several that wait, and what comes meanwhile waits for its next turn. A lone upload
 /// never waits. Another lane joins in only when enough waits to make a good batch for it.
+///
+/// The lane that writes a batch also syncs it. A lane that only syncs would share nothing, because
+/// a fast disk is done before the next upload is hashed. On two cores, a second lane would only
+/// wait for the same volume with half the batch. Batches go through the page cache: `O_DIRECT`
+/// would block the lane, and the first download would have to read the disk.
 final class UploadBatches<Item: Sendable>: Sendable {
     private struct State {
         var waiting: [(item: Item, bytes: Int)] = []

@@ -6,6 +6,9 @@ import Synchronization
 ///
 /// The table never grows, so that apply never waits for a copy. All lists share it, because nobody
 /// knows in advance which keyspace will fill the memtable.
+///
+/// The hash has no secret key. Limiting the search of a bucket protects against chosen collisions
+/// just as well, and keeps runs of tests reproducible.
 // Sendable: buckets are atomic, and lists are numbered before the memtable is shared.
 final class KeyBuckets: @unchecked Sendable {
     /// Holds the newest node of its chain, or 0.

@@ -31,6 +31,9 @@ import Synchronization
 /// One writer, any number of readers, as in the skip list: a number's rows are published by storing
 /// the run's count, runs by linking their node, both before the sequence that makes them visible.
 /// Sequences ascend within a run, so what a reader may see of it is its beginning.
+///
+/// The price is that a prefix with a single row takes more memory and time than in a skip list, and
+/// that one which is written in random order gains nothing.
 // Sendable: what the pointers lead to is written as said above.
 struct NumberedRuns: @unchecked Sendable {
     static let numberBytes = 8

@@ -10,6 +10,9 @@ import SortedTable
 ///
 /// Rows hidden by range tombstones are left out. A tombstone is newer than everything in sources
 /// older than its own, so such a source is not walked through the range but sent past it.
+///
+/// A loser tree would save nothing on a single comparison. Nor would it help to compute once per
+/// block how far a source stays ahead: where that would matter, the sources alternate row by row.
 struct MergeCursor: ~Copyable {
     /// Youngest first.
     private let sources: UnsafeMutablePointer<MergeSource>

@@ -36,6 +36,9 @@ package struct RowWatch: Sendable {
 
 /// When keys were last written, by their hash. The tree stamps a change before it shows it, so
 /// nobody who has seen the change can find a ``RowWatch`` from before it unchanged.
+///
+/// One counter for each slot would be simpler, but then every message and read mark would end the
+/// watches of its conversation, just when the members load its files.
 final class WriteStamps: Sendable {
     private static let cellCount: Int = 1 << 15
 

@@ -3,6 +3,8 @@
 /// Most stemmers only cut endings, so the words of a stem all begin with it. The others also change
 /// its last letters, or cut at the front. The entries below follow Snowball 2.2's algorithms and
 /// their sample vocabularies.
+///
+/// A new version of Snowball needs no rebuild of the index, but may need new entries here.
 struct Language: Sendable {
     /// Its code in ISO 639-1, by which libstemmer knows it.
     let code: String

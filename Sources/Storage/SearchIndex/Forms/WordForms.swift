@@ -5,6 +5,9 @@ internal import Bytes
 /// The index holds no stems, because nobody knows the language of a message. Instead a search stems
 /// those terms of a dictionary that begin like its word, which are usually a dozen. A term matches
 /// if one of its spellings has the stem of one of the word's, accents aside.
+///
+/// Stems are not cached for each segment and language: the first search after a start or a merge
+/// would stem every term, and any user could fill the memory by naming all languages.
 package struct WordForms: Equatable, Sendable {
     /// The stems of the word in one language.
     fileprivate struct Stems: Sendable {

@@ -12,6 +12,8 @@ final class ZstdCompressor {
 
     /// Writes one frame of `first` followed by `second`, each with Huffman codes of its own.
     /// Returns the size of the frame, or nil when it does not fit.
+    ///
+    /// A code for each field would take as much space as it saves.
     func compress(
         _ first: UnsafeRawBufferPointer, _ second: UnsafeRawBufferPointer,
         into target: UnsafeMutableRawBufferPointer
