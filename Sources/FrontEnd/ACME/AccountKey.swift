@@ -2,7 +2,9 @@ import Foundation
 import Secrets
 
 /// The key by which an authority knows its customer. It is made of a secret that all nodes of a
-/// cluster share, so they are one customer, and each can answer for all.
+/// cluster share, so they are one customer, and each can answer for all. The authority finds the
+/// account by this key, so there is no file to lose. A random key would have to be shared before
+/// the first order.
 struct AccountKey: Sendable {
     /// The public half as a JSON Web Key (RFC 7517).
     struct PublicKey: Encodable {

@@ -7,7 +7,10 @@ import Platform
 import Secrets
 
 /// Keeps one certificate for some names current: gets it from an authority (RFC 8555, http-01),
-/// renews it, and says when there is a new one.
+/// renews it, and says when there is a new one. Each certificate has a new key.
+///
+/// It does not use tls-alpn-01, which needs port 443 and a second certificate during handshakes. It
+/// does not ask for hints on renewal (RFC 9773) either, which would be one more resource to poll.
 package final class CertificateKeeper: Sendable {
     /// What to get, from whom, and where to keep it.
     package struct Configuration: Sendable {
