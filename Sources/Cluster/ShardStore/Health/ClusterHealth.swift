@@ -2,6 +2,9 @@ import ClusterModel
 package import Replication
 
 /// The ``Health`` of a node and of the peers that it hears, and what follows from them together.
+///
+/// All that depends on health reads these two types: readiness, the choice of leaders and sources,
+/// the choice of nodes for users and for moves, and what operators are shown. Raft reads neither.
 package struct ClusterHealth: Sendable {
     private let own: NodeNumber
     private let nodes: [NodeNumber: Health]

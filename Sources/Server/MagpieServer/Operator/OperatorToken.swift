@@ -7,6 +7,14 @@ import Synchronization
 
 /// The token that proves that the operator asks. All nodes of a cluster have the same, and it
 /// changes with the cluster's key.
+///
+/// Requests carry it as `Authorization: Bearer`, which pages of other origins cannot send. A node
+/// confirms its key with a majority before each call, except for calls that concern only itself,
+/// which operators need during an outage.
+///
+/// The user id of the calling process would prove nothing, since a proxy may run as root too. A
+/// proxy that adds no headers also looks like a local program, so what `/status` and `/metrics`
+/// reveal without the token must be harmless.
 struct OperatorToken: Sendable {
     let secrets: ClusterSecrets
 

@@ -6,7 +6,11 @@ package import Secrets
 import Session
 import ShardStore
 
-/// Hashes and checks passwords. A hash takes long, so it runs on lanes of its own.
+/// Hashes and checks passwords. A hash takes long, so it runs on lanes of its own. When their
+/// queue is full, sign-ins get `unavailable`.
+///
+/// A command carries the finished credential. Hashing it when it is applied would hold up all other
+/// commands, and applying must be deterministic, while the salt is random.
 package final class Passwords: Sendable {
     private let shards: Shards
     private let lanes: FairLanes
