@@ -89,7 +89,7 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
     }
 
     /// The standard library's tables ask for this before `hash(into:)`, whose SipHash would be most
-    /// of a look-up.
+    /// of a look-up. The hook is public but not documented. If Swift removes it, they use SipHash.
     @usableFromInline package func _rawHashValue(seed: Int) -> Int {
         KeyedHash.of(high, low, seed: seed)
     }

@@ -40,6 +40,9 @@ package struct QuestionToken: Hashable, Sendable {
 }
 
 /// What a session wants done, in this order.
+///
+/// A session returns its actions and does not write through a callback, because a write can close
+/// the socket and so re-enter the session.
 package enum SessionAction: Sendable {
     /// Encodes a frame for this socket alone; `id` is the request's, repeated in the answer.
     case send(ServerFrame, id: String?)

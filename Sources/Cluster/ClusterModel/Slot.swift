@@ -1,6 +1,16 @@
 package import Bytes
 
 /// One of the 16,384 parts into which the rows of one kind are divided.
+///
+/// The kind follows from the type of an id. Keys contain only the number, because no keyspace mixes
+/// the kinds. Accounts have the keyspaces `accounts`, `feeds` and `presence`, and the shard's
+/// tables of users, bots, changed profiles, chores, grants and guests. Friends and blocks go with
+/// the conversations. A shard of accounts has the voters of the meta shard, and no part in search,
+/// push, retention or replica sets.
+///
+/// With a second map for accounts, every caller would have to choose the right one, and a wrong
+/// choice would show only after a split. One shard for all accounts would have to merge several
+/// logs.
 package struct Slot: Hashable, Comparable, Sendable {
     /// Whose rows a slot has. A shard owns the same slots of both kinds until it is split by kind.
     package enum Kind: CaseIterable, Comparable, Sendable {

@@ -10,6 +10,11 @@ import Synchronization
 /// Apply runs them itself on a machine without a core to spare, and for a lone job, which is done
 /// sooner than a thread is woken. It also does so when too much waits. That bounds the queue, and
 /// slows the log down to the pace of fan-out.
+///
+/// What must be up to date after a read barrier stays on the apply lane: the notes for the search
+/// index, closed accounts, and the cluster's map and key. Apply also reports entries as applied
+/// itself, or the installation of a snapshot or the dropping of a replica could overtake the
+/// report.
 // `gathered` is confined to the apply lane, and `endTurn` is set before anything runs.
 package final class LiveLane: @unchecked Sendable {
     /// A closure in a struct: an array of bare closures wraps each in an allocation.

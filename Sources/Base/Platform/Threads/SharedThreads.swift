@@ -20,6 +20,9 @@ import Glibc
 /// **Invariants.** A lane is run by one thread at a time. There are as many threads as lanes, so a
 /// lane that blocks on the disk holds up no other. For each lane in `runnable` there is a thread
 /// that was woken, is looking, or has promised to look before it sleeps.
+///
+/// Spinning before a thread sleeps is no substitute: it gains little for one writer, and can slow
+/// several down.
 // `state`, lanes and workers are behind the monitor's lock; the rest is immutable.
 final class SharedThreads: @unchecked Sendable {
     typealias Job = @Sendable () -> Void

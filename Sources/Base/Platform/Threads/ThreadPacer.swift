@@ -11,6 +11,9 @@ import Synchronization
 /// **This one.** While an event loop waits for processors, the thread rests after each half
 /// millisecond of work. Work that is not behind shares a fifth of one processor. The share of a
 /// lane grows with its debt, up to all that the kernel gives it.
+///
+/// The thread sleeps, because timed jobs would need merges that can be resumed, and its lane has
+/// nothing else to do meanwhile.
 // Sendable: only the thread of one lane calls it.
 final class ThreadPacer: Pacer, @unchecked Sendable {
     /// Work goes on for so long between two rests.

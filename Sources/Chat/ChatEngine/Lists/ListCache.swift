@@ -2,11 +2,17 @@ package import ChatModel
 import Synchronization
 
 /// Lets a list or a resume read the rows of only those conversations that it shows, or that have
-/// changed. It never changes an answer. See docs/decisions/0044-lists-in-memory.md.
+/// changed. It never changes an answer. See docs/engine/chat.md.
 ///
 /// Apply knows nothing of the lists that are kept here: it only writes to its shard's
 /// ``RecentTurns``. A reader takes a copy of a list, brings that to the turns of its own snapshot,
 /// and puts it back. So it does not matter in which order readers finish.
+///
+/// A page of the list reads entries only for conversations that may get into it, since none ranks
+/// higher than the time in its head. A search takes the user's rights from the kept list. It reads
+/// the rows of conversations that have changed, are encrypted, were left or have unreadable
+/// stretches, and of all if the query names a title. The inbox counts again only where a cell has
+/// risen. The caches hold no text, and an erasure takes a turn like any other change.
 package final class ListCache: Sendable {
     private let recent = Mutex<[UInt32: RecentTurns]>([:])
     private let recentBytes: Int

@@ -6,6 +6,12 @@ import LSMTree
 ///
 /// All counts are exact, but those of replies and mentions stop at ``ThreadView/countMax``. See
 /// docs/decisions/0068-threads.md.
+///
+/// Some work grows with what lies above the marks. A count walks over the threads and mentions that
+/// were read above ``Backlog/settled``, and over the shown replies of a block that mixes many
+/// threads. A list of unread threads reads all unread mentions, and a thread's count passes over
+/// the member's own replies above its mark. A mark that jumps far, and a count behind expired
+/// messages, search the entries for the member's own unread messages.
 struct Unread<View: RowView> {
     let view: View
     let conversation: ConversationID

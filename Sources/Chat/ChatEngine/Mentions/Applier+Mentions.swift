@@ -6,7 +6,7 @@ import LSMTree
 /// does neither writes nothing here.
 ///
 /// Nothing is counted. The unread mentions are the rows above a member's read mark, so reading,
-/// leaving and returning need not touch the index. See docs/decisions/0051-mentions.md.
+/// leaving and returning need not touch the index. See docs/engine/chat.md.
 extension Applier {
     /// Notes that the entry `seq` has made a message mention these users. Programs never read, and
     /// those who join later begin above it.

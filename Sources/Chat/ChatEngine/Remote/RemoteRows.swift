@@ -18,7 +18,7 @@ package enum RemoteError: Error {
 ///
 /// A query never waits. It throws ``RemoteError/pending``, its caller fetches the
 /// ``takeRequests()``, and it runs again from its start. So it must have no effects before its last
-/// read. See docs/decisions/0056-rows-on-three-nodes.md.
+/// read. See docs/engine/replication.md.
 // One lane at a time runs the read.
 package final class RemoteRows: @unchecked Sendable {
     /// What has come for one question.

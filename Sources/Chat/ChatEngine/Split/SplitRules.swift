@@ -3,7 +3,27 @@ import ChatModel
 import LSMTree
 
 /// Splits. Rows with a slot in their key stay where they are, and only those of the
-/// ``ShardTable``s move. See docs/decisions/0053-splits.md.
+/// ``ShardTable``s move. See docs/engine/replication.md.
+///
+/// The child's log begins at the index of the command that finishes the split. Nodes apply the logs
+/// of different shards in any order, and one that was away may miss a split altogether. These rules
+/// make that safe:
+///
+/// - The parent refuses a late command for the child's slots, and `CommandRouter` sends it to the
+///   child, before the same user's next command.
+/// - The child starts only once a durable cut names it, or a crash could make the node forget that
+///   it has voted. A mark in the manifest proves that the cut was durable, and a log with an
+///   unknown child counts as corrupt.
+/// - After each read barrier, the node checks again which shard owns the slots. Otherwise a read
+///   could wait for the parent, and then read the rows of a child that is not current.
+/// - A snapshot names the shard's splits, and covers only the slots that the shard still owns. The
+///   rows of a child that has committed nothing are sent with its parent's snapshot.
+/// - A lagging node keeps its rows in the slots that the parent has given away. Read barriers hide
+///   them until the child is fetched, and other readers would take absent rows for deleted ones.
+/// - A feed position that lacks the child gives it the parent's turn, but at most that of the
+///   split.
+/// - A file that waits for its deletion without a time for the child gets new times.
+/// - Users' shares of the file quota do not move. Only their sum over all shards is ever read.
 struct SplitRules: Rules {
     let applier: Applier
 

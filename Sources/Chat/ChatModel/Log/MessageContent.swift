@@ -9,6 +9,10 @@ package import Bytes
 ///
 /// The bytes are always the shortest encoding, so equal content has equal bytes. Layout:
 /// docs/formats/rows.md.
+///
+/// A command may have a longer encoding, so content with more than text is encoded anew when a
+/// command is read. Content is no slice of its log entry, because one cached message would then
+/// keep the whole entry in memory, with other people's erased text.
 @usableFromInline
 package struct MessageContent: Equatable, Sendable {
     /// Everything but the text.

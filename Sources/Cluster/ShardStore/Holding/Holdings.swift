@@ -3,7 +3,7 @@ import RaftCore
 import Replication
 
 /// Decides for each shard of conversations whether this node answers from its own replica, and
-/// when it drops that replica. See docs/decisions/0056-rows-on-three-nodes.md.
+/// when it drops that replica. See docs/engine/replication.md.
 ///
 ///     vacant ── snapshot ──▶ remote ── barrier ──▶ switching ── barrier ──▶ local
 ///        ▲                    │  ▲                                            │
@@ -12,6 +12,15 @@ import Replication
 /// The first barrier shows that the replica has caught up. The second begins after the last read
 /// that passed over the shard, and after the last command that went by another node. So whoever
 /// then finds the shard local finds all that they may expect.
+///
+/// A replica is dropped only once its leader says that the group has removed it. Its rows, log and
+/// search index are then purged, or they would keep text that is erased later. Only a *stub* stays:
+/// the shard's row of splits, which the reports of other nodes keep current. If the replica
+/// returns, it has a new id, so that it cannot vote with an empty log. The time up to which the
+/// tree drops expired rows also follows remote shards, and stands still while a shard arrives.
+///
+/// Learners that get entries without their commands would save too little, since every node would
+/// still sync for every entry.
 // Confined to the consensus lane.
 final class Holdings: @unchecked Sendable {
     private enum Stage { case vacant, remote, switching, dropping }

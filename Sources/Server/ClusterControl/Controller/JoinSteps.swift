@@ -7,6 +7,10 @@ import Replication
 /// the cluster depend on any single node, because a join may be abandoned. So the second node waits
 /// for the third. Nor do they vote while a voter is away: it has not heard of them, so it could not
 /// form a majority with them.
+///
+/// Until then a newcomer counts as a standby, except where files are spread: there a standby would
+/// copy all of them. A known key cannot vouch for a newer map to spare this wait, because nodes
+/// with the certificates of an authority have no listed key.
 struct JoinSteps {
     let view: ClusterView
 

@@ -18,6 +18,13 @@ import WireProtocol
 ///     operator ── invite ──▶ the map has the invitation; the command derives its ``JoinCode``
 ///     machine ─── trial ───▶ code, release and addresses are checked, and it is called back
 ///     machine ─── join ────▶ one change of the map lists its key and uses the invitation up
+///
+/// A machine that repeats its request is recognized by its key. It joins over the peer port,
+/// because a proxy often ends TLS on the port for clients, so that no key could be pinned there.
+///
+/// A single server opens the peer port only for its first invitation, since most servers stay
+/// alone. It restarts for that, because a node chooses at its start whether its log and its reads
+/// take the shortcuts of a node without peers.
 struct Doorkeeper: Sendable {
     private static let makingKey: Mutex<Void> = Mutex(())
 

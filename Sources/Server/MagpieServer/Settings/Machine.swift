@@ -2,6 +2,9 @@ import Foundation
 
 /// What the process may use of the machine: all of it, unless its affinity or a control group
 /// allows less.
+///
+/// SwiftNIO's count of cores would not do: it ignores the affinity, and goes by a quota even if the
+/// set of cores is smaller.
 struct Machine: Sendable, Equatable {
     /// A quota that ends in a fraction is rounded up.
     var cores: Int

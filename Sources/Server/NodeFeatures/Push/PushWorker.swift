@@ -11,7 +11,7 @@ import Synchronization
 ///     apply ──▶ backlog ── after 3 s: who has not read it? ──▶ queue ──▶ sender
 ///     rows ── sweep ──┘                       all before it is pushed ──▶ cursor
 ///
-/// It works in rounds, and only while something waits. Reasons: decision 0028.
+/// It works in rounds, and only while something waits. Reasons: docs/engine/chat.md.
 // Confined to `lane`, except for `wake`, `stop` and `figures`.
 final class PushWorker: @unchecked Sendable {
     /// What is known of a shard that is led here.
