@@ -6,6 +6,8 @@ import NodeCore
 /// This is Space-Saving (Metwally, Agrawal and El Abbadi, 2005): a conversation without a counter
 /// takes over the lightest one, with its weight. So each conversation with more than a 32nd of the
 /// work has a counter in the end. Its counts start at the takeover, and are never too high.
+///
+/// The conversations are no labels of metrics, because a local request for those needs no token.
 package struct BusyConversations {
     static let countersMax = 32
     private static let slotsMax = 1 << 20
