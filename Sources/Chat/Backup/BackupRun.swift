@@ -11,7 +11,8 @@ import Secrets
 ///
 /// Nothing holds the deletion of files back meanwhile. A file that is gone was erased after the
 /// rows were pinned, so the backup begins again with newer rows; it keeps what it has written, and
-/// is soon through. Docs: decisions/0029-backups-of-rows.md.
+/// is soon through. Holding deletions back would have to reach all nodes, and survive their
+/// restarts.
 package final class BackupRun {
     private static let beginningsMax = 10
 
