@@ -5,7 +5,7 @@ import ChatModel
 ///
 /// Some providers say no more about a closed account than about their own outage: Dex answers 500,
 /// and Authelia leaves the person out of userinfo. Such answers add doubt, and only the other
-/// accounts show how much (docs/decisions/0039-doubt.md).
+/// accounts show how much (docs/operate/sign-in.md).
 struct Standing: Equatable, Sendable {
     /// An answer that neither vouches for the person nor rejects them.
     enum Doubt {

@@ -6,7 +6,9 @@ import Secrets
 ///
 /// The key of a group holds the scope. Release 0.3.0 left the scope out, and gave some chats of
 /// WhatsApp another key or another kind. What it made is used again if its messages or members show
-/// that it is the same conversation: see docs/decisions/0036-keys-of-imports.md.
+/// that it is the same conversation. Using it whenever it exists would let the people of a second
+/// scope read the history of the first. Texts are no evidence, because they change with edits and
+/// with each correction of a reader.
 struct ImportDestination {
     /// The server's key for a group.
     private(set) var key: String
