@@ -21,9 +21,9 @@ struct WhatsAppKeys {
     }
 
     /// The key of a chat comes from its beginning. A title would not do: it changes, files get
-    /// renamed, and two chats called "Family" must not become one. Pass only people as `authors`. If
-    /// the label of a notice counts as one, two groups of a community that were joined in the same
-    /// minute get the same key.
+    /// renamed, and two chats called "Family" must not become one. Pass only people as `authors`.
+    /// If the label of a notice counts as one, two groups of a community that were joined in the
+    /// same minute get the same key.
     static func key(from first: WhatsAppHeader?, authors: [String], title: String) -> String {
         let marks = ([first.map(stamp) ?? ""] + authors + [title]).prefix(3)
         return Hex.encode(word: Checksum.xxh3(Array(marks.joined(separator: "\n").utf8)))
