@@ -11,9 +11,9 @@ from .records import Record
 # A figure's value in each round. It is empty if the figure was not measured.
 Values = list[float]
 
-# A smaller difference counts as level. Benchmarks/pages/README.md explains the rule.
+# A smaller difference is a tie. Benchmarks/pages/README.md explains the rule.
 MARGIN = 1.1
-VERDICTS = ("win", "level", "loss")
+VERDICTS = ("win", "tie", "loss")
 NONE = "–"
 # `nats-default` acknowledges a message before it syncs, and `disk` is a bare loop of syncs.
 NO_PEERS = ("magpie", "magpie-cluster", "nats-default", "disk")
@@ -116,14 +116,17 @@ class Row:
             return NONE
         if ratio >= MARGIN and min(ratios) > 1:
             return "win"
-        return "loss" if ratio <= 1 / MARGIN and max(ratios) < 1 else "level"
+        return "loss" if ratio <= 1 / MARGIN and max(ratios) < 1 else "tie"
 
     def beside(self, *peers: str) -> "Row":
         return replace(self, engines={name: self.of(name) for name in ("magpie", *peers)})
 
+    @property
+    def marked_verdict(self) -> str:
+        return "**loss**" if self.verdict == "loss" else self.verdict
+
     def judgement(self) -> list[str]:
-        verdict = "**loss**" if self.verdict == "loss" else self.verdict
-        return [verdict, self.peer or NONE, spread(*self.lead)]
+        return [self.marked_verdict, self.peer or NONE, spread(*self.lead)]
 
 
 def collect(records: Iterable[Record]) -> list[Row]:
@@ -216,13 +219,16 @@ def by_engine(rows: list[Row], cell: Callable[[Values], str], is_judged: bool = 
 
 
 def by_metric(rows: list[Row]) -> Table:
-    """Magpie's figures, with a column for each metric."""
+    """Magpie's medians, with a column for each metric."""
     units = {row.metric: row.unit for row in rows}
     cells = [
-        [workload, *(spread(find(rows, workload, metric).of()) for metric in units)]
+        [workload, *(centre(find(rows, workload, metric).of()) for metric in units)]
         for workload in distinct(row.workload for row in rows)
     ]
-    return Table(["Load", *(f"{name.capitalize()}, {unit}" for name, unit in units.items())], cells)
+    head = [name if name[1].isdigit() else name.capitalize() for name in units]
+    if set(units.values()) != {"per message"}:
+        head = [f"{name}, {unit}" for name, unit in zip(head, units.values())]
+    return Table(["Load", *head], cells)
 
 
 def by_size(rows: list[Row]) -> Table:

@@ -52,6 +52,8 @@ class Verdict:
     figure: str = NONE
     # None if it was not measured.
     is_met: bool | None = None
+    # The workload, the metric and the figure, if the goal bounds a ratio in a single row.
+    ratio: tuple[str, str, float] | None = None
 
 
 @dataclass
@@ -86,7 +88,9 @@ class Goal:
         missed = {one for one, value in values if not self.at_least <= value <= self.at_most}
         if missed and (count := len(dict(values))) > 1:
             figure += f" (missed in {len(missed)} of {count})"
-        return Verdict(name, bound, figure, not missed)
+        is_ratio = not self.name and self.measure.words.startswith(("ratio to", "over that of"))
+        ratio = (found[0].workload, found[0].metric, values[0][1]) if is_ratio else None
+        return Verdict(name, bound, figure, not missed, ratio)
 
 
 PLAIN = "fillseq|fillrandom|overwrite|readrandom|readmissing|readseq|readreverse|seekrandom"

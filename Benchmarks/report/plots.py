@@ -9,20 +9,20 @@ WIDTH, LEFT, RIGHT, LINE_HEIGHT, TOP = 960, 380, 850, 22, 52
 TICKS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20]
 STYLE = """
 svg { --back: #fff; --text: #1b1f24; --grid: #d1d9e0;
-  --win: #0a7d6b; --level: #7d8590; --loss: #c2410c; }
+  --win: #0a7d6b; --tie: #7d8590; --loss: #c2410c; }
 @media (prefers-color-scheme: dark) {
   svg { --back: #0f1419; --text: #e6e8eb; --grid: #333c46; --win: #3fc7ae; --loss: #f0883e; } }
 text { fill: var(--text); font: 13px system-ui, sans-serif; } .head { font-weight: 600; }
 rect { fill: var(--back); } line { stroke: var(--grid); } .one { stroke: var(--text); }
 circle { fill-opacity: 0.7; stroke-width: 0; }
 .win { fill: var(--win); stroke: var(--win); } .loss { fill: var(--loss); stroke: var(--loss); }
-.level { fill: var(--level); stroke: var(--level); }
+.tie { fill: var(--tie); stroke: var(--tie); }
 """
 
 
 def overview(groups: list[Group]) -> str:
     """A line for each group, with all its comparisons."""
-    marks = [text(WIDTH - 12, TOP - 8, "win / level / loss", "end")]
+    marks = [text(WIDTH - 12, TOP - 8, "wins / ties / losses", "end")]
     for line, group in enumerate(groups):
         y = TOP + (line + 0.5) * LINE_HEIGHT
         counts = " / ".join(str(group.count(verdict)) for verdict in VERDICTS)

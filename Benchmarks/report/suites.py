@@ -1,8 +1,7 @@
 """Which rows of each suite count as its comparisons, and which tables its page has."""
 
-import math
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 from statistics import geometric_mean, median
 
@@ -14,21 +13,17 @@ from .figures import (
     Table,
     by_engine,
     by_metric,
-    by_size,
     centre,
     distinct,
     divided,
     exact,
     find,
     matches,
-    middle,
     number,
     select,
-    spread,
 )
 from .goals import CLASSES, COMMANDS, DAY, RATES, TABLES, TIME, WRITTEN
 
-MINUTE = "10,000/s for 60 s"
 ENGINES = ("magpie", "baseline")
 # The rows of `width` that its page always shows.
 DAILY = "message *|search with *|inbox*|history: *|* after *"
@@ -46,8 +41,12 @@ class Figures:
 
     groups: dict[str, Group] = field(default_factory=dict)
     tables: dict[str, Table | str] = field(default_factory=dict)
-    # The main figures as a sentence, which opens the page.
-    headline: str = ""
+    # Comparisons that a page shows but does not count, because its means contain them.
+    worst: dict[str, Group] = field(default_factory=dict)
+    # Rows whose workloads are sizes, which are compared with the first.
+    sizes: dict[str, list[Row]] = field(default_factory=dict)
+    # The groups differ only in their peer, so a page shows them side by side.
+    has_one_table: bool = False
     # The workloads whose figures a terminal lists in full.
     listed: str = "*"
     # The tables of a terminal by their titles, if a line for each figure would be too many.
@@ -63,18 +62,12 @@ def storage(rows: list[Row]) -> Figures:
     # Where the result is one of those metrics, its unit names it.
     results = select(rows, "*|!bare-fdatasync", "result")
     speed = [row for row in results if not select(disk, row.workload, row.unit)]
-    shown = {(row.workload, row.metric) for row in results + time + disk}
-    others = [row for row in rows if (row.workload, row.metric) not in shown]
-    appends = find(rows, "chat-append-64", "result")
     return Figures(
         {
             "speed": Group("Messages: speed", speed),
             "time": Group("Messages: processor time", time),
             "disk": Group("Messages: bytes on disk", disk),
         },
-        {"engines": by_engine(results, centre), "others": by_engine(others, centre)},
-        f"With 64 writers, the message store commits {centre(appends.of())} synced messages a "
-        f"second. The best of RocksDB and LevelDB commits {centre(appends.of(appends.peer))}.",
     )
 
 
@@ -110,8 +103,8 @@ def search(rows: list[Row]) -> Figures:
         },
         {
             "lost classes": f"Of {len(classes)} single classes, Magpie loses {len(losses)}.",
-            "worst classes": Group("", losses[:8]).table(),
         },
+        worst={"worst classes": Group("", losses[:8])},
         listed="one|natural|writing|*, none, *",
     )
 
@@ -150,16 +143,13 @@ def replication(rows: list[Row]) -> Figures:
         for metric in ("rate", TIME, "p99", "longest wait")
         for row in select(rows, "*|!* shard*", metric, "{metric}, {workload}")
     ]
-    most = find(rows, "256 in flight", "rate")
-    magpie, etcd, nats = (centre(most.of(name)) for name in ("magpie", "etcd", "nats"))
     return Figures(
         {
             peer: Group(f"Replication beside {name}", [row.beside(peer) for row in own])
             for peer, name in (("etcd", "etcd"), ("nats", "NATS"))
         },
         {"shards": by_metric(select(rows, "* shard*", f"rate|{TIME}"))},
-        f"Three nodes on one machine acknowledge {magpie} synced messages a second, with 256 in "
-        f"flight. etcd acknowledges {etcd}, and NATS JetStream {nats}.",
+        has_one_table=True,
     )
 
 
@@ -169,27 +159,30 @@ def chat(rows: list[Row]) -> Figures:
     own += select(rows, "group", f"median wait *|{TIME}") + select(rows, "idle", "memory *")
     # Where no peer keeps up there is nothing to compare, and the first row has said so.
     shared = [row for row in own if row.ratio is not None and "not sustained" not in row.metric]
-    p99, time, delivered = (find(rows, MINUTE, one).of() for one in ("p99", TIME, "delivered"))
-    if middle(p99) == math.inf:
-        headline = f"Offered 10,000 messages a second, one node delivers {spread(delivered)}."
-    else:
-        headline = (
-            "One node syncs and delivers 10,000 messages a second for a minute, 99 % of them "
-            f"within {centre(p99)} ms, on {number((middle(time) or 0) / 100)} cores."
-        )
-    ejabberd, prosody = (centre(most[0].of(p) if most else []) for p in ("ejabberd", "prosody"))
-    minute = select(rows, MINUTE, f"delivered|p50|p99|{TIME}*|memory")
-    costs = f"highest pace|{TIME}"
-    day = select(rows, DAY, f"{costs}|* the limit|on time|p99|* received", "{metric}")
+    compared = {row.workload for row in shared}
+    loads = select(rows, RATES, f"p50|p99|{TIME}|memory|delivered")
+    alone = [
+        replace(row, workload=f"{words}, {row.workload}", engines={"magpie": row.of(engine)})
+        for engine, words in (("magpie", "one node"), ("magpie-cluster", "three nodes"))
+        for row in loads
+        if row.of(engine) and (engine != "magpie" or row.workload not in compared)
+    ]
+    day = select(rows, DAY, f"highest pace|{TIME}", "{metric}")
     return Figures(
-        {"peers": Group("Chat", select(rows, DAY, costs) + shared)},
-        {
-            "day": by_engine(day, spread) if day else "The saved results lack this scene: it is not measured.",
-            "engines": by_engine(select(own, "*|!* 60 s"), spread),
-            "minute": by_metric(minute),
-        },
-        f"{headline} On SQLite, ejabberd delivers at most {ejabberd} and Prosody {prosody}.",
+        {"day": Group("Chat: a working day", day), "peers": Group("Chat: messages alone", shared)},
+        {"day by server": day_by_server(rows), "alone": by_metric(alone)},
     )
+
+
+def day_by_server(rows: list[Row]) -> str:
+    """Whether each server was on time, and for which of them the highest pace may be too low."""
+    found = select(rows, DAY, "on time|p99", "{metric}")
+    if not found:
+        return ""
+    limits = find(rows, DAY, "load generator was the limit").engines
+    late = ", ".join(f"`{engine}`" for engine, values in limits.items() if any(values))
+    note = f"\n\nThe load generator was the limit in some rounds of:\n{late}." if late else ""
+    return f"At a pace of 20, the servers deliver as follows:\n\n{by_engine(found, centre)}{note}"
 
 
 def width(rows: list[Row]) -> Figures:
@@ -213,22 +206,24 @@ def width(rows: list[Row]) -> Figures:
         ]
         return Table(["Row", *map(str.capitalize, head)], cells)
 
-    def worst(metric: str, are_commands: bool) -> Table:
-        own = [one for one in names if matches(one, COMMANDS) == are_commands]
+    def worst(metric: str, are_commands: bool, but: Iterable[str] = ()) -> list[str]:
+        own = [one for one in names if matches(one, COMMANDS) == are_commands and one not in but]
         own = [one for one in own if cell(one, metric).of()]
-        return table(sorted(own, key=lambda one: -median(cell(one, metric).of()))[:10])
+        return sorted(own, key=lambda one: -median(cell(one, metric).of()))[:10]
 
-    daily = table([name for name in names if matches(name, DAILY)])
-    growth, dearest = worst("growth beyond bytes", False), worst(times[-1], False)
-    commands = worst(times[-1], True)
+    rankings = {
+        "The requests that grow most": ("growth beyond bytes", False),
+        "The requests that cost most": (times[-1], False),
+        "The commands that cost most": (times[-1], True),
+    }
+    # The page has each row once, in the first table that takes it.
+    shown = {"daily": [name for name in names if matches(name, DAILY)]}
+    for key, ranking in zip(("growth", "cost", "commands"), rankings.values()):
+        shown[key] = worst(*ranking, but=[one for own in shown.values() for one in own])[:5]
+    digest = {title: table(worst(*ranking)) for title, ranking in reversed(rankings.items())}
     return Figures(
-        tables={"daily": daily, "growth": growth, "cost": dearest, "commands": commands},
-        digest={
-            "All rows": table(names),
-            "The commands that cost most": commands,
-            "The requests that cost most": dearest,
-            "The requests that grow most": growth,
-        },
+        tables={key: table(chosen) for key, chosen in shown.items()},
+        digest={"All rows": table(names)} | digest,
     )
 
 
@@ -243,7 +238,7 @@ def cost(rows: list[Row]) -> Figures:
 
 
 def sized(key: str, metrics: str) -> Callable[[list[Row]], Figures]:
-    return lambda rows: Figures(tables={key: by_size(select(rows, "*", metrics))})
+    return lambda rows: Figures(sizes={key: select(rows, "*", metrics)})
 
 
 # These suites have no peer. Their workloads are sizes, which are compared with the first.
@@ -271,12 +266,12 @@ def groups(all_figures: list[Figures]) -> list[Group]:
 def tally(all_figures: list[Figures]) -> str:
     met, measured = goals.score([verdict for own in all_figures for verdict in own.verdicts])
     words = f"meets {met} of the {measured} goals that are measured."
-    wins, level, losses = counts = [
+    wins, ties, losses = counts = [
         sum(group.count(verdict) for group in groups(all_figures)) for verdict in VERDICTS
     ]
     if not sum(counts):
         return f"Magpie {words}" if measured else ""
     return (
-        f"Of {sum(counts)} comparisons with its peers, Magpie wins {wins}, is level in {level} and "
+        f"Of {sum(counts)} comparisons with its peers, Magpie wins {wins}, ties {ties} and "
         f"loses {losses}. It {words}"
     )

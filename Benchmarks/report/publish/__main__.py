@@ -8,10 +8,12 @@ import sys
 import time
 from pathlib import Path
 
+from .. import views
+from ..figures import distinct
 from ..records import Refusal
 from . import machine, pages, plan
 from .measure import Measurement, minutes, say
-from .results import Origin, Results
+from .results import Origin, Results, joined
 
 ROOT = Path(__file__).resolve().parents[3]
 DISK_GIGABYTES = 8
@@ -21,15 +23,16 @@ def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser("Tools/bench", add_help=False, allow_abbrev=False)
     parser.usage = "see Tools/bench --help"
     commands = parser.add_subparsers(dest="command", required=True)
-    publish, draw = (
+    publish, draw, show = (
         commands.add_parser(name, usage=parser.usage, add_help=False, allow_abbrev=False)
-        for name in ("publish", "draw")
+        for name in ("publish", "draw", "show")
     )
     publish.add_argument("--redo", nargs="+", choices=["all", *plan.PARTS], default=[])
     publish.add_argument("--dry-run", action="store_true")
     publish.add_argument("--programs", type=Path, default=ROOT / ".build/release")
     draw.add_argument("--check", action="store_true")
-    for command in (publish, draw):
+    show.add_argument("part", choices=plan.PARTS)
+    for command in (publish, draw, show):
         command.add_argument("--trial", action="store_true")
     return parser.parse_args()
 
@@ -103,10 +106,20 @@ def draw(results: Results, steps: list[plan.Step], target: Path, only_checks: bo
     print(f"The pages in {folder} and {target / 'README.md'} show the saved results.")
 
 
+def show(results: Results, part: str) -> None:
+    """Prints all that is saved of a part, including what its page leaves out."""
+    if not (outcomes := results.parts.get(part)):
+        raise Refusal(f"There is no result of {part}. Run Tools/bench publish.")
+    for suite in distinct(outcome.arguments[0] for outcome in outcomes):
+        print(views.run(suite, joined(outcomes, suite), is_brief=False).text())
+
+
 def main() -> None:
     options = parse()
     target = ROOT / ".build-results/trial" if options.trial else ROOT
     results = Results(target / pages.FOLDER / "results")
+    if options.command == "show":
+        return show(results, options.part)
     steps = plan.steps(plan.COMMANDS, options.trial)
     if options.command == "publish":
         publish(options, results, steps)

@@ -4,16 +4,17 @@ import re
 import textwrap
 from pathlib import Path
 
-from .. import goals, plots, suites
-from ..figures import VERDICTS, Table, centre, distinct, number
+from .. import plots, suites
+from ..figures import VERDICTS, Table, distinct
 from ..records import Refusal
-from ..suites import Figures, groups, tally
-from . import plan
+from ..suites import Figures, groups
+from . import headlines, plan, tables
 from .results import Outcome, Results, rows
 
 TEXTS = Path(__file__).parents[2] / "pages"
 FOLDER = "docs/benchmarks"
 NOTICE = "<!-- Made by `Tools/bench draw`. Edit the text in Benchmarks/pages/{}.md. -->"
+VERSION = re.compile(r"\d+(\.\d+)+")
 README_SECTION = re.compile(r"(?<=^## How fast it is\n).*?(?=^## )", re.MULTILINE | re.DOTALL)
 
 
@@ -22,22 +23,31 @@ def draw(results: Results, readme: str) -> dict[str, str]:
     outcomes = [outcome for own in results.parts.values() for outcome in own]
     results.require_origin(outcomes[0].origin)
     figures = {part: figures_of(part, results.parts.get(part, [])) for part in plan.PARTS}
-    files = {}
-    for part, own in figures.items():
-        blocks = {key: str(group.table()) for key, group in own.groups.items()}
-        blocks |= {key: str(table) for key, table in own.tables.items()}
-        blocks["setting"] = setting(results.parts.get(part, []))
-        if own.verdicts:
-            blocks["goals"] = str(goals.table(own.verdicts))
-            blocks["summary"] = wrap(f"{own.headline} {tally([own])} {worst_loss({'': own})}")
-        if own.groups:
-            blocks["plot"] = f"![Magpie's ratio to its peers]({part}.svg)"
-            files[f"{FOLDER}/{part}.svg"] = plots.details(list(own.groups.values()))
-        files[f"{FOLDER}/{part}.md"] = page(part, blocks)
-    files[f"{FOLDER}/overview.svg"] = plots.overview(groups(list(figures.values())))
-    files[f"{FOLDER}/README.md"] = page("README", overview(figures, outcomes[0], ""))
-    blocks = overview(figures, outcomes[0], f"{FOLDER}/")
-    del blocks["pages"]
+    files = {
+        f"{FOLDER}/{part}.md": page(
+            part, tables.blocks(own) | {"setting": setting(results.parts.get(part, []))}
+        )
+        for part, own in figures.items()
+    }
+    measured = [group for group in groups(list(figures.values())) if group.rows]
+    files[f"{FOLDER}/overview.svg"] = plots.overview(measured)
+    origin = outcomes[0].origin
+    commit = f"commit `{origin.commit}` (version {origin.version})"
+    cores = max(outcome.other_cores for outcome in outcomes)
+    machine = f"{origin.machine}. Other programs used at most {cores:.2f} cores meanwhile."
+    files[f"{FOLDER}/README.md"] = page(
+        "README",
+        {
+            "origin": wrap(f"All figures are from {commit}, on {machine}"),
+            "plot": "![Magpie's ratio to its peers in every comparison](overview.svg)",
+            "pages": str(contents(figures)),
+        },
+    )
+    points = [*headlines.ratios(outcomes, FOLDER), headlines.worst_loss(figures, FOLDER)]
+    blocks = {
+        "headlines": "\n".join(wrap(point, "- ") for point in points if point),
+        "origin": wrap(f"The figures are from {commit}, on {origin.machine.split(' (family')[0]}."),
+    }
     # The section's text has a title, as every document must.
     section = fill("how-fast-it-is", blocks).partition("\n")[2].replace("](../../", "](")
     readme, count = README_SECTION.subn(
@@ -49,85 +59,46 @@ def draw(results: Results, readme: str) -> dict[str, str]:
 
 
 def figures_of(part: str, outcomes: list[Outcome]) -> Figures:
-    """A page may show several suites. The first has the headline."""
+    """A page may show several suites."""
     names = distinct(one.words.split()[0] for one in plan.COMMANDS if one.part == part)
     first, *others = (suites.figures(name, rows(outcomes, name)) for name in names)
     for other in others:
         first.groups |= other.groups
         first.tables |= other.tables
+        first.sizes |= other.sizes
         first.verdicts += other.verdicts
     return first
 
 
-def overview(figures: dict[str, Figures], outcome: Outcome, prefix: str) -> dict[str, str]:
-    """What both READMEs show. Links begin with `prefix`."""
-    links = {f"{prefix}{part}.md": own for part, own in figures.items()}
-    points = [tally(list(figures.values()))]
-    points += [f"{own.headline} [Details]({link})" for link, own in links.items() if own.headline]
-    points.append(worst_loss(links))
+def contents(figures: dict[str, Figures]) -> Table:
+    """The pages, each with the count of its verdicts."""
     cells = [
-        [
-            f"[{title(part)}]({part}.md)",
-            *(
-                str(sum(group.count(verdict) for group in own.groups.values()))
-                if own.groups
-                else ""
-                for verdict in VERDICTS
-            ),
-            "{} of {}".format(*goals.score(own.verdicts)) if own.verdicts else "",
+        [f"[{title(part)}]({part}.md)"]
+        + [
+            str(sum(group.count(verdict) for group in own.groups.values())) if own.groups else ""
+            for verdict in VERDICTS
         ]
         for part, own in figures.items()
     ]
-    origin = outcome.origin
-    return {
-        "headlines": "\n".join(wrap(point, "- ") for point in points if point),
-        "plot": f"![Magpie's ratio to its peers in every comparison]({prefix}overview.svg)",
-        "pages": str(Table(["Page", "Wins", "Level", "Losses", "Goals met"], cells)),
-        "origin": wrap(
-            f"All figures are from commit `{origin.commit}` (version {origin.version}), on "
-            f"{origin.machine.split(' (family')[0]}."
-        ),
-    }
-
-
-def worst_loss(pages: dict[str, Figures]) -> str:
-    """The keys are the links to the pages, or empty."""
-    losses = [
-        (row.ratio or 0, link, group.title, row)
-        for link, own in pages.items()
-        for group in own.groups.values()
-        for row in group.rows
-        if row.verdict == "loss"
-    ]
-    if not losses:
-        return ""
-    ratio, link, where, row = min(losses, key=lambda loss: loss[0])
-    own, other = centre(row.of()), centre(row.of(row.peer))
-    unit, _, statistic = row.unit.partition(", ")
-    return (
-        f"The worst loss, with a ratio of {number(ratio)}, is *{row.name}* in "
-        f"{f'[{where}]({link})' if link else f'*{where}*'}. "
-        f"Magpie's {statistic or 'figure'} is {own} {unit}, "
-        f"and that of `{row.peer}` is {other}."
-    )
+    return Table(["Page", "Wins", "Ties", "Losses"], cells)
 
 
 def setting(outcomes: list[Outcome]) -> str:
-    """Where a page's results come from."""
+    """The peers' versions and the commands of a page, and the rounds that were repeated."""
     if not outcomes:
         return "This page is not measured."
-    origin = outcomes[0].origin
-    peers = {name: version for outcome in outcomes for name, version in outcome.peers.items()}
-    cells = [["Magpie", f"{origin.version}, commit `{origin.commit}`"], ["Machine", origin.machine]]
-    cells += [[name, f"`{version}`"] for name, version in peers.items()]
-    cells.append(["Rounds", str(max(outcome.round for outcome in outcomes))])
-    cores = max(outcome.other_cores for outcome in outcomes)
-    cells.append(["Other programs", f"used at most {cores:.2f} cores meanwhile"])
-    cells += [
-        ["Repeated", f"round {outcome.round}, after `{re.sub('[`|]', ' ', failure)}`"]
+    peers = distinct(
+        f"{headlines.program(name)} {found[0] if (found := VERSION.search(version)) else version}"
+        for outcome in outcomes
+        for name, version in outcome.peers.items()
+    )
+    sentences = [f"Versions: {', '.join(peers)}."] * bool(peers)
+    sentences += [
+        f"Round {outcome.round} was repeated after `{failure.replace('`', ' ')}`."
         for outcome in outcomes
         for failure in outcome.failures
     ]
+    sentences.append("The first round runs:")
     commands = (
         " \\\n        ".join(
             textwrap.wrap(f"magpie-bench {' '.join(outcome.arguments)}", 90, break_on_hyphens=False)
@@ -136,7 +107,7 @@ def setting(outcomes: list[Outcome]) -> str:
         if outcome.round == 1
     )
     text = "\n".join(f"    {command}" for command in commands)
-    return f"{Table(['Setting', 'Value'], cells, texts=2)}\n\nThe first round runs:\n\n{text}"
+    return f"{wrap(' '.join(sentences))}\n\n{text}"
 
 
 def title(name: str) -> str:
@@ -154,7 +125,8 @@ def fill(name: str, blocks: dict[str, str]) -> str:
     text, pattern = (TEXTS / f"{name}.md").read_text(), re.compile(r"\{\{(.*?)\}\}")
     if odd := set(pattern.findall(text)) ^ blocks.keys():
         raise Refusal(f"Benchmarks/pages/{name}.md and its figures disagree on: {sorted(odd)}")
-    return pattern.sub(lambda found: blocks[found[1]], text)
+    # An empty block leaves no gap.
+    return re.sub(r"\n{3,}", "\n\n", pattern.sub(lambda found: blocks[found[1]], text))
 
 
 def wrap(text: str, mark: str = "") -> str:

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from statistics import median
 
-from ..figures import Row, collect
+from ..figures import Row, collect, distinct
 from ..records import Line, Output, Record, Refusal
 from .plan import Step
 
@@ -109,15 +109,20 @@ def read(path: Path) -> list[Outcome]:
 
 
 def rows(outcomes: list[Outcome], suite: str) -> list[Row]:
-    """A step is one round. If it has rounds of its own, their median counts."""
-    records = []
+    return collect(joined(outcomes, suite).records)
+
+
+def joined(outcomes: list[Outcome], suite: str) -> Output:
+    """The steps as one run. A step is a round; if it has rounds of its own, their median counts."""
+    whole = Output()
     for outcome in (one for one in outcomes if one.arguments[0] == suite):
         output = Output()
         for line in outcome.lines:
             output.add(line)
-        records += [
+        whole.notes = distinct(whole.notes + output.notes)
+        whole.records += [
             Record(suite, row.workload, engine, outcome.round, row.metric, row.unit, median(values))
             for row in collect(output.records)
             for engine, values in row.engines.items()
         ]
-    return collect(records)
+    return whole

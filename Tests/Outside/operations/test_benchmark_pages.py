@@ -18,7 +18,7 @@ from servers import ROOT
 sys.path.append(str(ROOT))
 from Benchmarks.report import goals, suites
 from Benchmarks.report.figures import Row, select, spread
-from Benchmarks.report.publish import machine, plan
+from Benchmarks.report.publish import headlines, machine, pages, plan
 from Benchmarks.report.publish.measure import Measurement
 from Benchmarks.report.publish.results import Origin, Results, rows
 from Benchmarks.report.records import Refusal
@@ -28,8 +28,7 @@ STAND_IN = """#!/bin/sh
 echo "$1" >> calls
 if [ "$1" = "$(cat broken)" ]; then echo "no leader" >&2; exit 1; fi
 [ "$1" = cost ] || [ "$1" = scale ] || cat engines
-[ "$1" = presence ] || exit 0
-cat records
+[ ! -e "records-$1" ] || cat "records-$1"
 """
 ENGINES = "".join(
     json.dumps({"engine": peer, "version": "1.0", "note": ""}) + "\n"
@@ -72,7 +71,8 @@ class Checkout:
         self.write("bin/swift", "#!/bin/sh\necho Swift version 6.3\n")
         self.write("engines", ENGINES)
         slow = {"magpie": [700, 800, 950], "valkey": [200]}
-        self.write("records", records("presence", "10 users", "refresh", "processor ns", **slow))
+        text = records("presence", "10 users", "refresh", "processor ns", **slow)
+        self.write("records-presence", text)
         self.write("broken", "")
         self.write("README.md", README)
         self.git("init")
@@ -123,14 +123,44 @@ def test_the_goals_of_this_repository_find_their_rows_in_its_saved_results():
             assert is_judged or not select(found, goal.workloads), goal
 
 
+def test_the_readme_has_plain_words_for_any_row_of_this_repository_that_might_lose():
+    for part, outcomes in Results(ROOT / "docs/benchmarks/results").parts.items():
+        for group in pages.figures_of(part, outcomes).groups.values():
+            for row in (row for row in group.rows if row.peer):
+                assert headlines.subject(part, row) != row.name
+
+
+def test_the_working_day_and_the_width_reach_their_pages(checkout):
+    paces = {"magpie": [80], "ejabberd": [4], "ejabberd-postgresql": [10]}
+    day = records("chat", "working day", "highest pace", "messages/s", **paces)
+    day += records("chat", "working day", "p99", "ms", magpie=[7])
+    day += records("chat", "working day", "load generator was the limit", "", magpie=[1])
+    checkout.write("records-chat", day)
+    names = ("inbox, one call", "GET /scan", "magpie export")
+    times = (records("width", one, "time at scale 1", "µs", magpie=[100]) for one in names)
+    checkout.write("records-width", "".join(times))
+    outcome, _ = checkout.publish()
+    assert outcome.returncode == 0, outcome.stderr
+    chat, width = (
+        (checkout.trial / f"docs/benchmarks/{part}.md").read_text() for part in ("chat", "width")
+    )
+    assert "| ejabberd-postgresql | Ratio | Goal |" in chat
+    assert "| highest pace | 80.0 | 10.0 | 8.00 win | ≥ 10 **missed** |" in chat
+    assert "was the limit in some rounds of:\n`magpie`." in chat
+    assert [width.count(f"| {name} | 100 |") for name in names] == [1, 1, 1]
+
+
 def test_a_loss_reaches_its_page_and_the_readme_and_an_edit_is_noticed(checkout):
     outcome, _ = checkout.publish()
     assert outcome.returncode == 0, outcome.stderr
     page = checkout.trial / "docs/benchmarks/presence.md"
-    row = "| refresh, 10 users | processor ns | **loss** | valkey | 0.250 | 800 | 200 |"
+    row = "| refresh, 10 users | 800 | 200 | 0.250 **loss** | ≥ 5 **missed** |"
     assert row in page.read_text()
     readme = " ".join((checkout.trial / "README.md").read_text().split())
-    assert "The worst loss, with a ratio of 0.250, is *refresh, 10 users*" in readme
+    assert "The worst loss is [the cost of tracking who is online]" in readme
+    assert "800 processor ns against Valkey's 200." in readme
+    shown = bench(checkout.root, "show", "presence", "--trial").stdout
+    assert "10 users: refresh" in shown and "valkey: 1.0." in shown
     assert "Very." not in readme and readme.endswith("## Limits Few.")
     assert bench(checkout.root, "draw", "--check", "--trial").returncode == 0
 
@@ -244,13 +274,13 @@ def test_a_part_keeps_to_one_version_of_its_peer(checkout, measurement):
     [
         ([10, 11, 12], [20, 21, 22], "win"),
         ([10, 20, 40], [12, 24, 48], "win"),
-        ([10, 10, 10], [10.5, 10.5, 10.5], "level"),
-        ([10, 10, 30], [20, 20, 20], "level"),
-        ([0, 0, 0], [0, 0, 0], "level"),
+        ([10, 10, 10], [10.5, 10.5, 10.5], "tie"),
+        ([10, 10, 30], [20, 20, 20], "tie"),
+        ([0, 0, 0], [0, 0, 0], "tie"),
     ],
 )
 def test_one_rule_holds_for_both_sides_and_both_directions(own, other, verdict):
-    opposite = {"win": "loss", "level": "level"}[verdict]
+    opposite = {"win": "loss", "tie": "tie"}[verdict]
     for unit, one, two, expected in [
         ("ms", own, other, verdict),
         ("ms", other, own, opposite),
