@@ -4,7 +4,8 @@ import NIOHTTP1
 
 extension Tunnel {
     /// Carries a bot's WebSocket to the node. The frames pass unchanged, since the relay is the
-    /// server of one WebSocket and the client of the other.
+    /// server of one WebSocket and the client of the other. Bots are few, so running their
+    /// sessions on the relay would save nothing.
     static func make(
         to target: String, at node: UpstreamClient, key: String, seat: CallSeats.Seat,
         on channel: any Channel

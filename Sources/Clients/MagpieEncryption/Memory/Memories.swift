@@ -17,7 +17,19 @@ struct OwnKeys: Sendable {
     }
 }
 
-/// What a device remembers for one user, and its records. Layout: docs/api/encryption.md.
+/// What a device remembers for one user, and its records.
+///
+/// In the notation of docs/formats, a record begins with the version 1 as a u8, and ends with a
+/// u64: the XXH3 of its key and all bytes before. Between them, by key:
+/// - `USER-device`: the flag `owesRenewals`, and a list of the user's identities, newest first.
+///   Each is 16 bytes of recovery secret, a version varint, identity bytes and key backup bytes.
+/// - `USER-seen`: a list of people, each an id and a list with the XXH3 (u64) of each identity
+///   seen, oldest first.
+/// - `USER-pins`: a list of pins, each an id and 130 bytes of identity, and a list of the ids whose
+///   pins are verified.
+/// - `USER-CONVERSATION`: the flag `isPlainAgain`, the hash of the trusted key epoch as bytes
+///   (empty for none), a list of the people's ids, and a list of the ids of those whom the user has
+///   removed and the trusted key epoch still lists.
 struct Memories: Sendable {
     /// What is saved as one record.
     enum Part: Hashable, Comparable {

@@ -4,7 +4,9 @@ import Synchronization
 /// Spares a busy encrypted conversation a look-up for each message.
 ///
 /// One comparison with the members' identities vouches for a key epoch for ``lengthMs``. The call
-/// that replaces an identity waits longer than that before it answers.
+/// that replaces an identity waits longer than that before it answers. A comparison reads the
+/// record and each member's account, which apply cannot do, since they lie in different shards.
+/// It needs no read barrier while the node has a lease on the accounts.
 final class KeyEpochLeases: Sendable {
     private static let lengthMs: Milliseconds = 250
     /// With room for clocks that run at different speeds.

@@ -11,7 +11,11 @@ import Synchronization
 ///     rows ── sweep ──┘                                              └─▶ its URL, from the leader
 ///                                                 what has arrived ──▶ cursors
 ///
-/// It runs only while something waits. Reasons: decision 0050.
+/// It runs only while something waits. A conversation's `Audience` lists its bots, so a message
+/// without any costs one test, and no message costs an extra write. Each bot has a cursor in each
+/// conversation: with one for a shard, a dead bot would hold back the others, and the `delivered`
+/// mark jumps when the bot posts. A sweep follows a start, an overflow, a new leader or a new
+/// socket. For a bot that returns late, it reads once past all entries older than an hour.
 // Confined to `lane`, except for `note`, `attach`, `detach`, `stop` and `figures`.
 final class BotWorker: @unchecked Sendable {
     /// A bot that has a socket here, or something waiting. A new socket makes a new one, so that
