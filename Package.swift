@@ -49,7 +49,6 @@ let hummingbird = product("Hummingbird", of: "hummingbird")
 let hummingbirdCore = product("HummingbirdCore", of: "hummingbird")
 let protobuf = product("SwiftProtobuf", of: "swift-protobuf")
 let signals = product("UnixSignals", of: "swift-service-lifecycle")
-let lifecycle = product("ServiceLifecycle", of: "swift-service-lifecycle")
 let yams = product("Yams", of: "Yams")
 
 func library(
@@ -231,7 +230,7 @@ folder(
         [
             "Bytes", "Platform", "Encodings", "ChatModel", "FanOut", "Session", "WebSocketCodec",
             "WireProtocol", "Routing", "RelayLink", "TURN", httpTypes, hummingbird, hummingbirdCore,
-            lifecycle, logging, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioPosix,
+            logging, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioPosix,
             nioSSL,
         ]),
     library(
@@ -312,7 +311,7 @@ folder(
             "WireProtocol", "Routing", "RelayLink", "RelayCache", "SlackAPI", "Gateway", "Relay",
             "WebPush", "ACME", "WebClient",
             "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode",
-            asyncHTTPClient, lifecycle, logging, nioCore, nioHTTP1, nioPosix, signals, yams,
+            asyncHTTPClient, logging, nioCore, nioHTTP1, nioPosix, signals, yams,
         ], settings: unoptimized),
     tool(
         "magpie",

@@ -85,7 +85,7 @@ enum House {
             "Encodings", "Platform", "ChatModel", "FanOut", "Session", "WebSocketCodec",
             "WireProtocol", "Routing", "RelayLink", "TURN", "FoundationEssentials", "Glibc",
             "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1",
-            "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
+            "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL",
         ],
         "Relay": [
             "Platform", "Outbound", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayLink",
@@ -143,7 +143,7 @@ enum House {
             "RelayLink", "RelayCache",
             "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient", "NodeCore",
             "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode", "AsyncHTTPClient",
-            "CZlib", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "ServiceLifecycle",
+            "CZlib", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix",
             "UnixSignals", "Yams",
         ],
         "magpie": [

@@ -5,24 +5,23 @@ package import Logging
 package import NIOCore
 import NIOPosix
 package import Routing
-import ServiceLifecycle
 package import Session
 import Synchronization
 
 /// The node's front end: one port for the HTTP API, the web client and WebSockets, and with a
 /// certificate another one that sends plain requests there.
 ///
-/// `run` serves until the surrounding service group begins a graceful shutdown or ``stop()`` is
-/// called. Until it is opened, it says that the node is alive and what it waits for. Stopping: no
-/// more connections are accepted; every WebSocket is told `closing` 4000 with a wait of its own and
-/// closed; requests under way finish; what is left after ``GatewayConfiguration/shutdownTimeout``
-/// is cut off. Then `run` returns.
+/// `run` serves until ``stop()`` is called. Until it is opened, it says that the node is alive and
+/// what it waits for. Stopping: no more connections are accepted; every WebSocket is told `closing`
+/// 4000 with a wait of its own and closed; requests under way finish; what is left after
+/// ``GatewayConfiguration/shutdownTimeout`` is cut off. Then `run` returns.
 package final class Gateway: Sendable {
     private let configuration: GatewayConfiguration
     private let group: any EventLoopGroup
     private let logger: Logger
     let reception: Reception
-    private let running = Mutex((services: ServiceGroup?.none, isStopped: false))
+    /// It has no elements, and ends with the stop.
+    private let serving = AsyncStream.makeStream(of: Never.self)
     private let voicePorts = Mutex<VoicePorts?>(nil)
 
     /// A gateway without a node yet; `opening` says in a few words what that waits for. `group`
@@ -105,6 +104,7 @@ package final class Gateway: Sendable {
         let configuration = configuration
         let reception = reception
         let desk = FrontDesk(reception: reception)
+        let binding = AsyncStream.makeStream(of: Never.self)
         // Hummingbird's `Application` would wake up each second to format the date.
         let server = Server(
             childChannelSetup: GatewayChannel(
@@ -124,20 +124,23 @@ package final class Gateway: Sendable {
                 ).get()
                 await self.openVoicePorts(beside: channel.localAddress)
                 await onReady(channel.localAddress?.port ?? configuration.port)
+                binding.continuation.finish()
             },
             eventLoopGroup: group, logger: logger)
         let plain = try await listenPlainly()
         defer { plain?.close(promise: nil) }
-        let services = ServiceGroup(
-            configuration: ServiceGroupConfiguration(services: [server], logger: logger))
-        let isStopped = running.withLock {
-            $0.services = services
-            return $0.isStopped
-        }
-        defer { running.withLock { $0.services = nil } }
-        guard !isStopped else { return }
+        // In a service group, Hummingbird would stop from a task that nobody awaits. That task
+        // uses an event loop once more after `run` has returned, when the loops may be gone.
+        async let stopping: Void = {
+            for await _ in binding.stream {}
+            for await _ in serving.stream {}
+            try? await server.shutdownGracefully()
+        }()
         var failure: (any Error)?
-        do { try await services.run() } catch { failure = error }
+        do { try await server.run() } catch { failure = error }
+        binding.continuation.finish()
+        stop()
+        await stopping
         await voicePorts.withLock { $0.take() }?.close()
         reception.house?.voiceRelay?.stop()
         if let failure { throw failure }
@@ -167,13 +170,7 @@ package final class Gateway: Sendable {
     }
 
     /// Begins the graceful stop; `run` returns when it is over.
-    package func stop() async {
-        let services = running.withLock {
-            $0.isStopped = true
-            return $0.services
-        }
-        await services?.triggerGracefulShutdown()
-    }
+    package func stop() { serving.continuation.finish() }
 
     /// What the WebSockets did since the start, over all event loops.
     package var figures: GatewayFigures {

@@ -2,7 +2,6 @@ import Gateway
 import Logging
 import NIOCore
 import NodeDirectory
-import ServiceLifecycle
 import UnixSignals
 
 /// Puts a front end on its ports until a signal stops it, for a node or a relay.
@@ -32,19 +31,11 @@ struct Listener: Sendable {
     func serve(_ gateway: Gateway, listening: @escaping @Sendable (String) -> Void) async -> Result<
         Void, any Error
     > {
-        let service = GatewayService(
-            gateway: gateway,
-            onReady: { port in listening(configuration.url(port: port)) })
-        let services = ServiceGroup(
-            configuration: ServiceGroupConfiguration(
-                // It also ends by ``Gateway/stop()``.
-                services: [
-                    .init(
-                        service: service, successTerminationBehavior: .gracefullyShutdownGroup)
-                ],
-                gracefulShutdownSignals: [.sigterm, .sigint], logger: logger))
+        let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
+        let watching = Task { for await _ in signals { gateway.stop() } }
+        defer { watching.cancel() }
         do {
-            return .success(try await services.run())
+            return .success(try await gateway.run { listening(configuration.url(port: $0)) })
         } catch {
             return .failure(explain(error))
         }
@@ -74,14 +65,4 @@ struct Listener: Sendable {
     /// EADDRINUSE and EACCES on Linux.
     private static let addressInUse: Int32 = 98
     private static let accessDenied: Int32 = 13
-}
-
-/// The front end as a service of the process.
-private struct GatewayService: Service {
-    let gateway: Gateway
-    let onReady: @Sendable (Int) -> Void
-
-    func run() async throws {
-        try await gateway.run { port in onReady(port) }
-    }
 }

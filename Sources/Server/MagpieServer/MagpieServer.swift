@@ -94,7 +94,7 @@ package struct MagpieServer: Sendable {
         Task {
             let opened = await opener.open { isDataSafe in
                 leaving.note(isDataSafe: isDataSafe)
-                Task { await gateway.stop() }
+                gateway.stop()
             } onReady: {
                 announcement.isReady()
                 readiness.finish()
@@ -117,7 +117,7 @@ package struct MagpieServer: Sendable {
             if case .served(let result) = end { try result.get() }
             if restart.isDue { try restart.perform() }
         case .opened(.failure(let error)):
-            await gateway.stop()
+            gateway.stop()
             _ = await iterator.next()
             await opener.abandon()
             throw error
@@ -205,7 +205,7 @@ package struct MagpieServer: Sendable {
             rehearseStart: {
                 try restart.requireProgram()
                 return try rehearsal.run()
-            }, restart: { restart.request { await gateway.stop() } }, logger: logger)
+            }, restart: { restart.request { gateway.stop() } }, logger: logger)
         opener.peers?.link.takeJoins { await doorkeeper.take($0, $1, from: $2) }
         let nightly = NightlyBackup(
             node.backups, of: node.configuration, meters: node.meters, configuration.backup, seams,

@@ -20,7 +20,7 @@ struct Reload: Sendable {
     func run() async {
         var current = started
         for await _ in await UnixSignalsSequence(trapping: .sighup) {
-            guard !hadTerminal || isatty(STDIN_FILENO) == 1 else { return await gateway.stop() }
+            guard !hadTerminal || isatty(STDIN_FILENO) == 1 else { return gateway.stop() }
             manager.reloading()
             await take(&current)
             manager.ready()

@@ -163,7 +163,7 @@ struct FileHandlerTests {
             slow.send(get(link(bytes: 16 << 20)))
             while node.seen({ $0.readEnd }) == 0, !Task.isCancelled { await Task.yield() }
             #expect(try await idle.request("GET", link(bytes: 1)).status == 200)
-            if stops { await gateway.gateway.stop() }
+            if stops { gateway.gateway.stop() }
             _ = await idle.readToEnd()
             try await slow.resume()
             #expect(try await slow.response().body.count == 16 << 20)

@@ -65,10 +65,10 @@ func withGateway(
         do {
             try await body(Running(gateway: gateway, node: node, port: port))
         } catch {
-            await gateway.stop()
+            gateway.stop()
             throw error
         }
-        await gateway.stop()
+        gateway.stop()
         try await tasks.waitForAll()
     }
     try await group.shutdownGracefully()

@@ -236,21 +236,20 @@ struct KeptConnectionTests {
             connection.send(post + "{")
             // Waits until the server has it.
             #expect(try await gateway.request("GET", "/healthz").status == 200)
-            let stop = Task { [gateway = gateway.gateway] in await gateway.stop() }
+            gateway.gateway.stop()
             try await gateway.pass(milliseconds: 50)
             connection.send("}" + post + "{")
             _ = await connection.readToEnd()
             connection.close()
-            await stop.value
         }
     }
 
-    @Test("a gateway that is stopped before it runs does not run")
+    @Test("a gateway that is stopped before it runs ends by itself")
     func stoppedEarly() async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let gateway = Gateway(
             GatewayConfiguration(host: "127.0.0.1", port: 0), group: group, logger: .silent)
-        await gateway.stop()
+        gateway.stop()
         try await gateway.run { _ in }
         try await group.shutdownGracefully()
     }

@@ -124,7 +124,7 @@ struct OperatorTests {
         }
         gateway.open(running.node.ports, running.node.routes, FakeHost())
         #expect(try await running.request("GET", "/readyz").status == 200)
-        await gateway.stop()
+        gateway.stop()
         try await task.value
     }
 

@@ -228,7 +228,7 @@ struct SocketTests {
             for index in 0..<10 { sockets.append(try await gateway.session("user\(index)")) }
             let idle = try await gateway.connect()
             _ = try await idle.request("GET", "/healthz")
-            await gateway.gateway.stop()
+            gateway.gateway.stop()
             for socket in sockets {
                 let (closing, code) = try await socket.closing()
                 #expect(code == 4000)

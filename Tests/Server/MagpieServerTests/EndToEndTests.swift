@@ -83,7 +83,7 @@ import WireProtocol
         }
 
         func stop() async throws {
-            await gateway.stop()
+            gateway.stop()
             try await task.value
             await withCheckedContinuation { continuation in
                 starter.submit {

@@ -20,11 +20,11 @@ final class Restart: Sendable {
     }
 
     /// Makes the restart due, and then calls `stop`. A signal that stops the server takes it back.
-    func request(stop: @escaping @Sendable () async -> Void) {
+    func request(stop: @escaping @Sendable () -> Void) {
         guard !isWanted.exchange(true, ordering: .relaxed) else { return }
         Task {
             let signals = await UnixSignalsSequence(trapping: .sigterm, .sigint)
-            await stop()
+            stop()
             for await _ in signals { isWanted.store(false, ordering: .relaxed) }
         }
     }
