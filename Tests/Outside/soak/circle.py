@@ -12,6 +12,7 @@ from typing import Any
 import dropouts
 from keeping import download, entries
 from people import LiveSocket, Site
+from phone_call import PhoneCall
 from rooms import Member
 
 # How often each method of `Circle` is drawn.
@@ -22,6 +23,7 @@ WEIGHTS = {
     "erase": 4,
     "react": 2,
     "mark_and_type": 4,
+    "call": 3,
     "send_file": 1,
     "load_file": 2,
     "erase_file": 0.4,
@@ -88,6 +90,9 @@ class Circle:
         self.with_files: list[Message] = []
         self.unfinished: deque[tuple[int, Site, str]] = deque()
         self.silent = dropouts.SilentConnections()
+        self.current_call: PhoneCall | None = None
+        # The seq up to which a person has marked a group as read.
+        self.read: dict[tuple[int, str], int] = {}
         self.counts: Counter[str] = Counter()
         self.me = 0
         self.open_group()
@@ -104,6 +109,7 @@ class Circle:
         (kind,) = self.random.choices(list(WEIGHTS), list(WEIGHTS.values()))
         getattr(self, kind)()
         self.counts[kind] += 1
+        self._mark_delivered()
         self.counts["entries pushed"] += self.tabs[self.me].catch_up()
 
     def _ask(self, kind: str, **fields: object) -> Any:
@@ -121,6 +127,14 @@ class Circle:
         return int(
             self._ask(kind, conversation=room, cid=str(uuid.uuid4()), **fields)["sent"]["seq"]
         )
+
+    def _mark_delivered(self) -> None:
+        """Clients confirm whatever arrives, so marks are as frequent as messages."""
+        last = self.messages[-1]
+        marks = [{"conversation": last.room, "delivered": last.seq}]
+        self.me, acting = self.random.randrange(len(self.people)), self.me
+        self._ask("mark", marks=marks)
+        self.me = acting
 
     def _compose(self) -> tuple[str, str]:
         """A new word, and a text that has it. Long texts fill a memtable about once a minute."""
@@ -187,7 +201,22 @@ class Circle:
     def mark_and_type(self) -> None:
         last = self.messages[-1]
         self._ask("mark", marks=[{"conversation": last.room, "read": last.seq}])
+        self.read[self.me, last.room] = last.seq
         self._ask("typing", conversation=last.room)
+
+    def call(self) -> None:
+        """A call lasts a few of these steps, between which the circle goes on chatting."""
+        if self.current_call is None:
+            pair = self.random.sample(self.people, 2)
+            self.current_call = PhoneCall(self._room(), pair, self.random)
+        self.current_call.go_on()
+        if self.random.random() < 0.3:
+            self.end_call()
+
+    def end_call(self) -> None:
+        if self.current_call:
+            self.current_call.end()
+        self.current_call = None
 
     def send_file(self) -> None:
         is_large = not self.messages or self.random.random() < 0.03
@@ -250,6 +279,7 @@ class Circle:
 
     def sign_in(self) -> None:
         """Somebody gets a new device, and signs the old one out or forgets it."""
+        self.end_call()
         self.me = self.me or 1
         old = self.person
         self.people[self.me] = old.device(old.site)
@@ -297,11 +327,13 @@ class Circle:
             self.silent.add(dropouts.half_an_upload(self.person, bytes(10_000)))
 
     def check(self, site: Site) -> None:
-        """The node has each living message once, with its text and its file, and no other."""
+        """The node has the marks, each living message once with its text and file, and no other."""
         reader = self.people[0].at(site)
         found = {}
         for room in self.rooms:
             for entry in entries(reader, room):
+                if "call" in entry["message"]:
+                    continue
                 media = entry["message"].get("media")
                 file = hash(download(reader, media[0])) if media else None
                 found[room, int(entry["seq"])] = (hash(entry["message"]["text"]), file)
@@ -311,6 +343,9 @@ class Circle:
         assert not wrong, (
             f"{site.url} has {len(wrong)} lost, surplus or wrong messages: {wrong[:3]}"
         )
+        for (index, room), seq in self.read.items():
+            shown = self.people[index].at(site).get(f"/v1/conversations/{room}")
+            assert int(shown["read"]) >= seq, f"{site.url} has lost a read mark in {room}"
         erased = [message for message in self.messages if message.is_erased]
         for message in erased[:: max(1, len(erased) // 50)]:
             assert not reader.hits(message.word), f"{site.url} finds the erased {message}"

@@ -1,4 +1,4 @@
-"""Runs three nodes under a steady mix of messages, threads, files, searches, erasures, reconnects
+"""Runs three nodes under a steady mix of messages, threads, files, searches, erasures, marks, calls, reconnects
 and backups. Their memory, descriptors and threads must level off, and nothing may be lost.
 """
 

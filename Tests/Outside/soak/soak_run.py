@@ -14,6 +14,7 @@ from circle import WEIGHTS, Circle
 from gauges import sample, table
 from keeping import admin, back_up, magpie
 from nodes import Node, Nodes
+from relays import metric
 from servers import processor_seconds, wait_until
 from trend import JUDGED_MINUTES, Quarters, judge
 
@@ -160,6 +161,7 @@ class SoakRun:
 
     def _check(self) -> None:
         for circle in self.circles:
+            circle.end_call()
             for tab in circle.tabs:
                 tab.close()
         for node in self.nodes:
@@ -175,6 +177,9 @@ class SoakRun:
             wait_until(circle.silent.are_closed, "the nodes close silent connections", 600)
         for node in self.nodes:
             wait_until(partial(self._has_no_sessions, node), "all sessions end", 600)
+            # A client that vanishes keeps its place at the relay for at most ten minutes.
+            if self.minutes >= JUDGED_MINUTES:
+                wait_until(partial(self._has_no_calls, node), "all places at the relay end", 700)
         for node in self.nodes:
             assert node.process
             node.process.terminate()
@@ -183,6 +188,10 @@ class SoakRun:
     @staticmethod
     def _has_no_sessions(node: Node) -> bool:
         return bool(node.site.call("GET", "/status").json()["sockets"] == 0)
+
+    @staticmethod
+    def _has_no_calls(node: Node) -> bool:
+        return metric(node.site, "call_allocations") == 0
 
     def _check_reclaimed(self, node: Node) -> None:
         """A file that was erased in the first minutes has left the disk, and a living one not."""
