@@ -969,7 +969,7 @@ nonisolated struct WireSettingsEntry: Sendable {
   fileprivate var _encryption: WireEncryption? = nil
 }
 
-/// A blob in a message. In a send only `blob` and `name` count.
+/// A blob in a message. In a send, the server ignores `url`, `type`, `size` and `thumbnail_url`.
 nonisolated struct WireMedia: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -3109,8 +3109,8 @@ nonisolated struct WireSearch: Sendable {
   /// Clears the value of `replyTo`. Subsequent reads from it will return its default value.
   mutating func clearReplyTo() {self._replyTo = nil}
 
-  /// Language tags with commas between, such as `de,en`. With any, other forms and spellings of the
-  /// words are found too.
+  /// Language tags with commas between, such as `de,en`. With any, other forms of the words are
+  /// found too.
   var languages: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -330,7 +330,7 @@ package enum WireSchema: String, Sendable {
             """#
         case .media:
             #"""
-            {"type":"object","description":"A blob in a message. In a send only `blob` and `name` count.","properties":{\#
+            {"type":"object","description":"A blob in a message. In a send, the server ignores `url`, `type`, `size` and `thumbnail_url`.","properties":{\#
             "blob":{"type":"string"},\#
             "name":{"type":"string"},\#
             "url":{"type":"string"},\#
@@ -798,7 +798,7 @@ package enum WireSchema: String, Sendable {
             "cursor":{"type":"string"},\#
             "utcOffsetMinutes":{"type":"integer","format":"int32","description":"Minutes by which the asker's clock is ahead of UTC."},\#
             "replyTo":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Only replies to this message of `conversation`."},\#
-            "languages":{"type":"string","description":"Language tags with commas between, such as `de,en`. With any, other forms and spellings of the words are found too."}\#
+            "languages":{"type":"string","description":"Language tags with commas between, such as `de,en`. With any, other forms of the words are found too."}\#
             }}
             """#
         case .watch:
