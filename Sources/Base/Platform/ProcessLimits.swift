@@ -18,7 +18,7 @@ package enum ProcessLimits {
         return Int(clamping: isRaised ? wanted.rlim_cur : limit.rlim_cur)
     }
 
-    /// The megabytes that `ulimit -v` allows as address space, and `ulimit -d` as data; nil for no
+    /// The MiB that `ulimit -v` allows as address space, and `ulimit -d` as data; nil for no
     /// limit. Under a limit, the allocator reserves no more addresses on many cores than on two.
     package static func fitMemory() -> (addresses: Int?, data: Int?) {
         func megabytes(_ resource: __rlimit_resource) -> Int? {

@@ -68,23 +68,23 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var acmeAuthority: String?
     /// With TLS: another address to listen on, which redirects to https.
     package var plainListen: ListenAddress?
-    /// Megabytes for memtables and caches.
+    /// MiB for memtables and caches.
     package var memoryMegabytes = 0
     /// The cores by which threads are counted; nil: those that the process may use.
     var cores: Int?
     /// Threads for sockets; nil: as many as suit the cores.
     var eventLoops: Int?
-    /// Megabytes of disk that the node may take; nil: as many as the volume has.
+    /// MiB of disk that the node may take; nil: as many as the volume has.
     package var diskBudgetMegabytes: Int?
-    /// Megabytes of tables and files that are read again per second to find corruption; 0: none.
+    /// MiB of tables and files that are read again per second to find corruption; 0: none.
     package var scrubMegabytes = 0
     /// Data shards, should this node found a cluster.
     package var shards = 0
-    /// Megabytes of the largest upload.
+    /// MiB of the largest upload.
     package var fileLimitMegabytes = 0
-    /// Megabytes of uploads that each user may have; nil: any number.
+    /// MiB of uploads that each user may have; nil: any number.
     package var userQuotaMegabytes: Int?
-    /// Megabytes a second for fetching missing files, compacting and verifying.
+    /// MiB a second for fetching missing files, compacting and verifying.
     package var mediaRateMegabytes = 0
     /// From which level on the log has lines.
     package var logLevel = Logger.Level.notice

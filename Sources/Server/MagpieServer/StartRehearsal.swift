@@ -62,8 +62,8 @@ extension ServerConfiguration {
         let needs = [("-v", addresses, 1_920), ("-d", data, 576)]
         for case (let flag, let limit?, let base) in needs where limit < base + memoryMegabytes {
             throw ConfigurationError(
-                "the server lacks memory: 'ulimit \(flag)' allows \(limit) MB, and it needs to "
-                    + "reserve \(base + memoryMegabytes) MB. Lift that limit, and bound its use "
+                "the server lacks memory: 'ulimit \(flag)' allows \(limit) MiB, and it needs to "
+                    + "reserve \(base + memoryMegabytes) MiB. Lift that limit, and bound its use "
                     + "with the setting memory")
         }
     }

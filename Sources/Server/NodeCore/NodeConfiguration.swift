@@ -175,8 +175,8 @@ extension NodeConfiguration {
     /// Why a node cannot start with its disk budget, or nil.
     package var budgetObjection: String? {
         guard let budget = diskBudget, budget < diskPolicy.budgetMin else { return nil }
-        return "a disk budget of \(budget >> 20) MB is too small: the minimum grows with memory, "
-            + "and with this much it is \(diskPolicy.budgetMin >> 20) MB. Raise diskBudget or "
+        return "a disk budget of \(budget >> 20) MiB is too small: the minimum grows with memory, "
+            + "and with this much it is \(diskPolicy.budgetMin >> 20) MiB. Raise diskBudget or "
             + "lower memory"
     }
 

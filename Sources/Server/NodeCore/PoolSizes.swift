@@ -4,7 +4,7 @@
 /// of the cores, so that a flood of it leaves the others to messages. The upper limits keep all
 /// readers of tables together below the places of their `EpochGate`.
 package struct PoolSizes: Sendable, Equatable {
-    /// Megabytes that one password hash takes while it runs.
+    /// MiB that one password hash takes while it runs.
     private static let hashMegabytes: Int = 16
 
     /// Lanes for queries.

@@ -41,7 +41,7 @@ struct Cluster: AsyncParsableCommand {
     @Option(help: "on or off: limits on sends and sign-ins.")
     var rateLimits: Serve.Switch = .on
 
-    @Option(help: "Megabytes for memtables and caches of each node.")
+    @Option(help: "Memory for each node's memtables and caches, in MiB.")
     var memory = 256
 
     @Option(help: "Data shards of a new cluster; otherwise the default of magpie serve.")
@@ -59,7 +59,7 @@ struct Cluster: AsyncParsableCommand {
             throw ValidationError("--port: 1 to \(64_535 - nodes)")
         }
         guard (64...1_048_576).contains(memory) else {
-            throw ValidationError("--memory: at least 64 megabytes")
+            throw ValidationError("--memory: at least 64 MiB")
         }
         guard (1...64).contains(shards ?? 1) else { throw ValidationError("--shards: 1 to 64") }
     }

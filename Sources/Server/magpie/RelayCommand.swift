@@ -43,9 +43,7 @@ struct RelayCommand: AsyncParsableCommand, SettingScope {
             "A directory for cached downloads, and for the certificates of --domain.",
             valueName: "path"))
     var cache: String?
-    @Option(
-        help: ArgumentHelp("The most that the cache holds. (default: 1024)", valueName: "megabytes")
-    )
+    @Option(help: ArgumentHelp("The cache's size, in MiB. (default: 1024)", valueName: "MiB"))
     var cacheSize: Int?
     @OptionGroup var options: SettingOptions<RelayCommand>
 
@@ -62,7 +60,7 @@ struct RelayCommand: AsyncParsableCommand, SettingScope {
         guard let cacheSize else { return }
         guard cache != nil else { throw ValidationError("--cache-size needs --cache beside it") }
         guard (0...262_144).contains(cacheSize) else {
-            throw ValidationError("--cache-size: 0 to 262144 megabytes")
+            throw ValidationError("--cache-size: 0 to 262144 MiB")
         }
     }
 

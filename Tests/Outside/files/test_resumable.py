@@ -127,7 +127,7 @@ def test_the_quota_is_reserved_when_an_upload_begins(serve: Serve) -> None:
     path = begin(ada, 6 * MB)
     refused = create(ada, 5 * MB)
     assert (refused.status, refused.json()["code"]) == (507, "quota_exceeded")
-    assert "10 MB" in refused.json()["detail"] and "unfinished" in refused.json()["detail"]
+    assert "10 MiB" in refused.json()["detail"] and "unfinished" in refused.json()["detail"]
     begin(ben, 8 * MB)
     assert ada.status("DELETE", path) == 204
     assert "the node that began it" in patch(ada, path, 0, b"a").json()["detail"]

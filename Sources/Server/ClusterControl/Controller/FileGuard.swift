@@ -28,8 +28,8 @@ struct FileGuard {
             }
             throw ServiceError(
                 .conflict,
-                "node \(node) would keep all \(total / 1_000_000) MB of \(what), and has room for "
-                    + "\(capacity / 1_000_000) MB: enlarge its disk, or raise its diskBudget")
+                "node \(node) would keep all \(total >> 20) MiB of \(what), and has room for "
+                    + "\(capacity >> 20) MiB: enlarge its disk, or raise its diskBudget")
         }
         let (before, after) = (SetRules(map, lost: []).fitNodes, SetRules(next, lost: []).fitNodes)
         guard let spread = controller.spread(in: view, under: next),

@@ -11,7 +11,7 @@ extension ServerSettings {
         if configuration.memoryMegabytes > machineMegabytes {
             warnings.append(
                 "\(place(\.memoryMegabytes)) is \(configuration.memoryMegabytes), but this process "
-                    + "can have \(machineMegabytes) megabytes; give it half of them")
+                    + "can have \(machineMegabytes) MiB; give it half of them")
         }
         if configuration.passwordHashing == "weak" {
             warnings.append(

@@ -14,7 +14,7 @@ package struct ServerSettings: Sendable {
         package var environment: [String: String]
         /// The configuration file; nil: the one that `MAGPIE_CONFIG` names, or none.
         package var file: String?
-        /// Megabytes of memory that the process can have.
+        /// MiB of memory that the process can have.
         var machineMegabytes = Machine.present.megabytes
 
         /// A source; without arguments it gives the defaults.

@@ -173,8 +173,8 @@ extension Setting {
 
     private static let resources = [
         Setting(
-            "memory", flag: "memory", .number(64...1_048_576, of: "megabytes"), \.memoryMegabytes,
-            default: 512, "Megabytes for memtables and caches."),
+            "memory", flag: "memory", .number(64...1_048_576, of: "MiB"), \.memoryMegabytes,
+            default: 512, "Memory for memtables and caches, in MiB."),
         Setting(
             "cores", flag: "cores", .number(1...1_024, of: "cores"), \.cores, sample: 4,
             "Cores by which it counts its threads and measures its load; without it, as many as "
@@ -183,14 +183,14 @@ extension Setting {
             "eventLoops", flag: "event-loops", .number(1...64, of: "threads"), \.eventLoops,
             sample: 2, "Threads that serve sockets; without it, half of the cores."),
         Setting(
-            "diskBudget", flag: "disk-budget", .number(1_024...1_073_741_824, of: "megabytes"),
+            "diskBudget", flag: "disk-budget", .number(1_024...1_073_741_824, of: "MiB"),
             \.diskBudgetMegabytes, sample: 100_000,
-            "Megabytes of disk it may take; without it, as many as the volume has. The minimum "
+            "Disk space that the node may use, in MiB; by default, the whole volume. The minimum "
                 + "grows with memory: 1152 with the default, and never less than 1024."),
         Setting(
-            "scrub", flag: "scrub", .number(0...1_024, of: "megabytes a second"),
+            "scrub", flag: "scrub", .number(0...1_024, of: "MiB/s"),
             \.scrubMegabytes, default: 4,
-            "Megabytes of tables and files read again per second to find damage; 0 for none."),
+            "How fast tables and files are reread to find damage, in MiB/s; 0 turns this off."),
         Setting(
             "shards", flag: "shards", .number(1...64, of: "shards"), \.shards, default: 1,
             "Data shards of a new server or cluster. Later only splits add some."),
@@ -198,16 +198,16 @@ extension Setting {
 
     private static let files = [
         Setting(
-            "fileLimit", flag: "file-limit", .number(1...4_096, of: "megabytes"),
-            \.fileLimitMegabytes, default: 2_048, "Megabytes of the largest file that is taken."),
+            "fileLimit", flag: "file-limit", .number(1...4_096, of: "MiB"),
+            \.fileLimitMegabytes, default: 2_048, "The largest file that may be uploaded, in MiB."),
         Setting(
-            "userQuota", flag: "user-quota", .number(1...1_073_741_824, of: "megabytes"),
+            "userQuota", flag: "user-quota", .number(1...1_073_741_824, of: "MiB"),
             \.userQuotaMegabytes, sample: 10_000,
-            "Megabytes of files that each user may store; without it, any number."),
+            "The space for each user's files, in MiB; by default, there is no limit."),
         Setting(
-            "mediaRate", flag: "media-rate", .number(1...10_000, of: "megabytes a second"),
+            "mediaRate", flag: "media-rate", .number(1...10_000, of: "MiB/s"),
             \.mediaRateMegabytes, default: 32,
-            "Megabytes a second at which missing files are fetched and space is freed."),
+            "How fast missing files are fetched and space is freed, in MiB/s."),
     ]
 
     private static let backups = [
@@ -222,8 +222,8 @@ extension Setting {
             "backupsKept", flag: "backups-kept", .number(1...1_000, of: "backups"), \.backup.kept,
             default: 7, "How many are kept."),
         Setting(
-            "backupRate", flag: "backup-rate", .number(1...10_000, of: "megabytes a second"),
-            \.backup.rateMegabytes, default: 32, "Megabytes a second that they read."),
+            "backupRate", flag: "backup-rate", .number(1...10_000, of: "MiB/s"),
+            \.backup.rateMegabytes, default: 32, "How fast nightly backups read, in MiB/s."),
         Setting(
             "backupPassphraseFile", flag: "backup-passphrase-file", .path, \.backup.passphraseFile,
             sample: "/etc/magpie/backup-passphrase",

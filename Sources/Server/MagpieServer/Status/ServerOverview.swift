@@ -72,7 +72,7 @@ struct ServerOverview {
         }
         if disk.refusedUploadBytes != nil || disk.fileRoomBytes < 1 << 20 {
             return "Uploads are refused, because files may take only "
-                + "\(disk.fileRoomBytes / 1_000_000) MB more. The rest of the free space is "
+                + "\(disk.fileRoomBytes >> 20) MiB more. The rest of the free space is "
                 + "reserved, so that messages are still taken. \(remedy)"
         }
         guard disk.freeBytes < disk.usedBytes / 9 else { return nil }

@@ -201,15 +201,15 @@ package final class DiskWatch: @unchecked Sendable {
         if refused > 0 {
             if report.refusedUploadBytes == nil {
                 notice(
-                    "uploads are refused: \(report.freeBytes >> 20) MB are free for this node, but "
-                        + "files may take only \(report.fileRoomBytes >> 20) MB; the rest is "
+                    "uploads are refused: \(report.freeBytes >> 20) MiB are free for this node, "
+                        + "but files may take only \(report.fileRoomBytes >> 20) MiB; the rest is "
                         + "reserved for messages and the ballast. Free some space or enlarge the "
                         + "disk. If diskBudget is set, raise it")
             }
             report.refusedUploadBytes = refused
         } else if let needed = report.refusedUploadBytes, needed < report.fileRoomBytes {
             report.refusedUploadBytes = nil
-            notice("uploads have room again: files may take \(report.fileRoomBytes >> 20) MB")
+            notice("uploads have room again: files may take \(report.fileRoomBytes >> 20) MiB")
         }
     }
 
@@ -252,7 +252,7 @@ package final class DiskWatch: @unchecked Sendable {
 
     private func sentence(_ report: DiskReport) -> String {
         let free =
-            "\(report.freeBytes >> 20) MB are free for this node"
+            "\(report.freeBytes >> 20) MiB are free for this node"
             + (report.fullestFolder.map { " in \($0)" } ?? "")
         switch report.room {
         case .ample: return "the disk has room again: \(free)"
@@ -260,7 +260,7 @@ package final class DiskWatch: @unchecked Sendable {
             return "the disk has no free inodes, new messages are refused: \(free)"
         case .short:
             return "the disk is nearly full, new messages are refused: \(free), and there must be "
-                + "\(policy.keptBytes(besideBallast: report.ballastBytes) >> 20) MB"
+                + "\(policy.keptBytes(besideBallast: report.ballastBytes) >> 20) MiB"
         case .exhausted: return "the disk is full, erasures alone are taken: \(free)"
         }
     }

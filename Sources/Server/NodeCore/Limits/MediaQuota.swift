@@ -59,9 +59,9 @@ package final class MediaQuota: Sendable {
         guard let limit, taken + bytes > limit else { return }
         throw ServiceError(
             .quotaExceeded,
-            "you may store \(limit >> 20) MB of files, and \((limit - min(limit, taken)) >> 20) MB "
-                + "are left. Erase messages with files: their space is back within half an hour. "
-                + "Uploads that are unfinished or were never sent count too, for a day or until "
-                + "they are cancelled")
+            "you may store \(limit >> 20) MiB of files, and \((limit - min(limit, taken)) >> 20) "
+                + "MiB are left. Erase messages with files: their space is back within half an "
+                + "hour. Uploads that are unfinished or were never sent count too, for a day or "
+                + "until they are cancelled")
     }
 }

@@ -98,7 +98,7 @@ extension Admin {
             transform: TimeSpan.init)
         var warmup: TimeSpan?
         @Option(
-            help: "Megabytes of rows above which a shard splits; at first 50000.",
+            help: "Split a shard whose rows exceed this many MB (10^6 bytes). (default: 50000)",
             transform: Self.megabytes)
         var shardSize: UInt64?
         @Option(help: "How many nodes keep each file; at first all. With 3, shards may split.")
@@ -108,7 +108,7 @@ extension Admin {
         @Option(help: "Percent of apply time at which a node then gives shards away; at first 70.")
         var busy: UInt64?
         @Option(
-            help: "Megabytes a second at which a node fetches files; 0 for its mediaRate.",
+            help: "How fast a node fetches files, in MB/s (10^6 bytes); 0 for its mediaRate.",
             transform: Self.megabytes)
         var moveRate: UInt64?
         @Option(
@@ -131,7 +131,7 @@ extension Admin {
                 let count = UInt32(match.1)
             else {
                 throw ValidationError(
-                    "expected up to nine digits: megabytes such as 500, or gigabytes such as 20GB")
+                    "expected up to nine digits: MB (10^6 bytes) such as 500, or GB such as 20GB")
             }
             return UInt64(count) * (match.2?.first == "g" ? 1_000_000_000 : 1_000_000)
         }

@@ -12,7 +12,7 @@ func shownTime(_ ms: Milliseconds) -> String {
     return "\(date.formatted(.iso8601).prefix(16).replacing("T", with: " ")) UTC"
 }
 
-/// Bytes in the megabytes that the settings use.
+/// Bytes as MB of 1,000,000 bytes. Settings count in MiB instead.
 func megabytes(_ bytes: UInt64) -> String { "\(bytes / 1_000_000) MB" }
 
 extension String {

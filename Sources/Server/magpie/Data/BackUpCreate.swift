@@ -38,7 +38,7 @@ extension BackUp {
         @Flag(help: "Hand the place over to this server, after a restore, recovery or rollback.")
         var takeOver = false
 
-        @Option(help: "Megabytes a second to read.") var rate = 32
+        @Option(help: "How fast to read, in MiB/s.") var rate = 32
         @OptionGroup var secrets: Secrets
         @OptionGroup var access: OperatorAccess.Options
         @OptionGroup var consent: Consent

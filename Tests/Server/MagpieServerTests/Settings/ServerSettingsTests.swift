@@ -64,7 +64,7 @@ import Testing
         #expect(try ServerSettings.Source(environment: others).read().given.isEmpty)
         #expect(
             try mistakes(of: .init(environment: ["MAGPIE_MEMORY": "x"])) == [
-                "MAGPIE_MEMORY is x; expected a whole number of megabytes, 64 to 1048576"
+                "MAGPIE_MEMORY is x; expected a whole number of MiB, 64 to 1048576"
             ])
         let unknown = ["MAGPIE_DISKBUDGET": "1", "MAGPIE_VERSION": "x"]
         let settings = try ServerSettings.Source(environment: unknown).read()
@@ -119,7 +119,7 @@ import Testing
         source.machineMegabytes = 999
         #expect(
             try source.read().warnings == [
-                "--memory is 1000, but this process can have 999 megabytes; give it half of them"
+                "--memory is 1000, but this process can have 999 MiB; give it half of them"
             ])
         source.flags["memory"] = nil
         for (machine, memory) in [(100, 64), (256, 128), (1_024, 512), (64_000, 512)] {

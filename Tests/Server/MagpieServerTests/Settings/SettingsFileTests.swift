@@ -156,7 +156,7 @@ import Testing
             ("scrub: 1\nmemory: 64\nscrub: 2", "f:1:1: scrub is given twice; keep one"),
             (
                 "{\"memory\":64.5}",
-                "f:1:11: memory is 64.5; expected a whole number of megabytes, 64 to 1048576"
+                "f:1:11: memory is 64.5; expected a whole number of MiB, 64 to 1048576"
             ),
             ("memory: 64\nmemroy: 64", "f:2:1: memroy is no setting; did you mean memory?"),
             ("disk-budget: 2048", "f:1:1: disk-budget is no setting; did you mean diskBudget?"),
