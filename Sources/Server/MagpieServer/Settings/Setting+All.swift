@@ -46,9 +46,11 @@ extension Setting {
         Setting(
             "registration", flag: "registration",
             .choice(Registration.Mode.allCases.map(\.rawValue)), \.registration,
-            default: "open", isReloadable: true,
-            "Who may make an account: everybody, the invited, or those whom an operator invites. "
-                + "Unless it is set, people on other machines need an invitation."),
+            default: "open",
+            shownDefault: "invite; on loopback with no publicUrl or domain, open to this machine",
+            isReloadable: true,
+            "Who may create an account: anyone, anyone invited, or only those whom an operator "
+                + "invites. Unless it is set, people on other machines need an invitation."),
         Setting(
             "rateLimits", flag: "rate-limits", .toggle, \.isRateLimited, default: true,
             "Limits on what users, and strangers of one network, may ask for."),
@@ -174,7 +176,8 @@ extension Setting {
     private static let resources = [
         Setting(
             "memory", flag: "memory", .number(64...1_048_576, of: "MiB"), \.memoryMegabytes,
-            default: 512, "Memory for memtables and caches, in MiB."),
+            default: 512, shownDefault: "512, but at most half of the available memory",
+            "Memory for memtables and caches, in MiB."),
         Setting(
             "cores", flag: "cores", .number(1...1_024, of: "cores"), \.cores, sample: 4,
             "Cores by which it counts its threads and measures its load; without it, as many as "

@@ -14,6 +14,8 @@ package struct Setting: Sendable {
     let form: SettingForm
     /// The value that holds when no source gives one; nil if there is none.
     let defaultValue: SettingValue?
+    /// What the help says instead of ``defaultValue``, if the default depends on other things.
+    let shownDefault: String?
     /// An example, for a setting without a default.
     let sample: SettingValue?
     /// The property that the setting writes.
@@ -26,8 +28,8 @@ package struct Setting: Sendable {
     init<Value: SettingProperty>(
         _ key: String, flag: String?, _ form: SettingForm,
         _ property: any WritableKeyPath<ServerConfiguration, Value> & Sendable,
-        default defaultValue: SettingValue? = nil, sample: SettingValue? = nil,
-        isReloadable: Bool = false, _ help: String
+        default defaultValue: SettingValue? = nil, shownDefault: String? = nil,
+        sample: SettingValue? = nil, isReloadable: Bool = false, _ help: String
     ) {
         self.key = key
         self.flag = flag
@@ -35,6 +37,7 @@ package struct Setting: Sendable {
         self.isReloadable = isReloadable
         self.form = form
         self.defaultValue = defaultValue
+        self.shownDefault = shownDefault
         self.sample = sample
         self.property = property
         write = { value, configuration in
@@ -66,7 +69,9 @@ package struct Setting: Sendable {
 
     /// What holds when nobody gives it, for people; nil: nothing.
     package var defaultText: String? {
-        defaultValue.map { "\($0)" }.flatMap { $0.isEmpty ? nil : $0 }
+        if let shownDefault { return shownDefault }
+        if case .toggle(let isOn)? = defaultValue { return isOn ? "on" : "off" }
+        return defaultValue.map { "\($0)" }.flatMap { $0.isEmpty ? nil : $0 }
     }
 
     /// What stands for its value in a command's help.
