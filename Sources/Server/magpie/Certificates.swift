@@ -6,12 +6,12 @@ import MagpieServer
 struct Certificates: DestroyingCommand {
     static let configuration = CommandConfiguration(
         commandName: "certificates",
-        abstract: "Make the certificates of a cluster's nodes.",
+        abstract: "Create certificates for a cluster's nodes.",
         discussion: """
             Writes ca.pem, ca.key and for each node node-N.pem and node-N.key. Give every node \
             ca.pem and its own two files, and name them under cluster.tls in its configuration. \
-            Keep ca.key: it signs the certificates of nodes that come later, and nothing else \
-            needs it. Files that are replaced are kept with the ending .bak.
+            Keep ca.key: it signs the certificates of nodes added later, and nothing else needs \
+            it. Files that are replaced are kept with the suffix .bak.
 
             Examples:
               magpie certificates --cluster chat --out ./tls --nodes 3
@@ -24,10 +24,10 @@ struct Certificates: DestroyingCommand {
     @Option(help: "Directory to write to.")
     var out: String
 
-    @Option(help: "Make certificates for the nodes 1 to this number.")
+    @Option(help: "Create certificates for nodes 1 to this number.")
     var nodes: UInt16?
 
-    @Option(help: "Make the certificate of this node alone.")
+    @Option(help: "Create a certificate for this node only.")
     var node: UInt16?
 
     @Option(help: "A name or address of the node given by --node; may be repeated.")

@@ -8,14 +8,14 @@ struct Cluster: AsyncParsableCommand {
         commandName: "cluster",
         abstract: "Run a cluster of nodes on this machine.",
         discussion: """
-            Starts the nodes as processes of their own on 127.0.0.1, the first at --port, the \
-            others behind it, and prints "ready" once every shard has a leader. Each node keeps \
-            its data, its configuration and its log under DIR; DIR/cluster.json says which process \
-            is which. A node that is killed stays away until somebody starts it again:
+            Starts the nodes as separate processes on 127.0.0.1, on consecutive ports from --port, \
+            and prints "ready" once every shard has a leader. Each node keeps its data, its \
+            configuration and its log under DIR; DIR/cluster.json says which process is which. A \
+            node that is killed stays down until you start it again:
 
               magpie serve --config DIR/node-2.json
 
-            SIGINT and SIGTERM stop all nodes, those started again by hand too.
+            SIGINT and SIGTERM stop all nodes, including those restarted by hand.
 
             Examples:
               magpie cluster --nodes 3 --data ./cluster --port 8081
@@ -26,16 +26,16 @@ struct Cluster: AsyncParsableCommand {
     @Option(help: "How many nodes, 1 to 16.")
     var nodes = 3
 
-    @Option(help: "Deal the nodes out to so many zones: zone-1, zone-2 and so on.")
+    @Option(help: "Spread the nodes over this many zones: zone-1, zone-2 and so on.")
     var zones: Int?
 
     @Option(help: "Directory of all nodes' data and configuration.")
     var data: String
 
-    @Option(help: "Port of the first node for clients; peers talk 1,000 ports above.")
+    @Option(help: "The first node's port for clients; peer ports are 1,000 higher.")
     var port = 8081
 
-    @Flag(help: "Encrypt what nodes say to each other, with certificates made under DIR/tls.")
+    @Flag(help: "Encrypt traffic between nodes, with certificates created in DIR/tls.")
     var tls = false
 
     @Option(help: "on or off: limits on sends and sign-ins.")

@@ -22,8 +22,8 @@ struct Config: ParsableCommand {
             commandName: "check",
             abstract: "Check a configuration file.",
             discussion: """
-                Prints everything that is wrong, one a line, with line and column. The exit code \
-                is 0 when a server would take the file and could back itself up, and 1 when not.
+                Prints each error on its own line, with its line and column. It exits with 0 if a \
+                server would accept the file and could back itself up, and with 1 otherwise.
                 """)
 
         @Argument(help: "The configuration file, YAML or JSON.")
@@ -40,7 +40,7 @@ struct Config: ParsableCommand {
     struct Print: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "print",
-            abstract: "Print what each setting is, and where it comes from.",
+            abstract: "Print each setting's value, and where it comes from.",
             discussion: """
                 Takes the options of magpie serve, and reads the same environment and file.
 

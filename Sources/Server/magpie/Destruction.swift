@@ -17,7 +17,7 @@ protocol DestroyingCommand: AsyncParsableCommand {
 /// The options of every ``DestroyingCommand``.
 struct Consent: ParsableArguments {
     @Flag(help: "Do not ask. A script needs this to erase or replace data.") var yes = false
-    @Flag(help: "Only say what would be lost.") var dryRun = false
+    @Flag(help: "Only show what would be lost.") var dryRun = false
 }
 
 /// What a command is about to do, as it found the data.

@@ -9,7 +9,7 @@ struct Health: AsyncParsableCommand {
         commandName: "health",
         abstract: "Check whether a server is ready for clients.",
         discussion: """
-            Finds the server as magpie admin does, with HTTPS or without, and asks its /readyz. \
+            Finds the server as magpie admin does, with or without HTTPS, and requests /readyz. \
             The exit code is 0 if it serves clients. Otherwise it is 1, and one line says why.
 
             Examples:

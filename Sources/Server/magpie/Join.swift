@@ -12,13 +12,13 @@ struct Join: AsyncParsableCommand, SettingScope {
         commandName: "join",
         abstract: "Make this machine a node of a running server or cluster.",
         discussion: """
-            "magpie admin invite-node" on one of its nodes prints this command. It makes the \
-            node's key, gets it admitted, writes the settings, starts the node and shows how far \
-            the copy is. If it is interrupted, run it again.
+            "magpie admin invite-node" on one of its nodes prints this command. It generates the \
+            node's key, has the cluster admit it, writes the settings, starts the node and shows \
+            the progress of the copy. If it is interrupted, run it again.
 
             With the package, run it as root: it writes /etc/magpie/magpie.yaml and starts the \
-            service. With --data it writes magpie.yaml in that directory, or the file of --config, \
-            and goes on serving as "magpie serve" does.
+            service. With --data it writes magpie.yaml in that directory, or to the file named by \
+            --config, and then keeps running like "magpie serve".
 
             Examples:
               magpie join 10.0.0.1:9080 CODE --domain chat2.example.org
@@ -26,12 +26,12 @@ struct Join: AsyncParsableCommand, SettingScope {
               magpie join 10.0.0.1:9080 CODE --data ./data --peer 10.0.0.2:9080
             """)
 
-    @Argument(help: "The peer address of the node that invites.") var address: String
+    @Argument(help: "The peer address of the inviting node.") var address: String
     @Argument(help: "The code of the invitation.") var code: [String]
     @Option(
         help: """
-            Where other nodes reach this machine, HOST or HOST:PORT. Without it: the address from \
-            which it reaches the cluster, and port 9080.
+            Where other nodes reach this machine, HOST or HOST:PORT. (default: the address from \
+            which it reaches the cluster, and port 9080)
             """)
     var peer: String?
     @OptionGroup var site: Admin.SiteOptions

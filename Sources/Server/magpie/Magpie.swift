@@ -30,9 +30,9 @@ enum Main {
 struct MagpieCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "magpie",
-        abstract: "A chat service that owns its whole storage layer.",
+        abstract: "A chat server with its own storage engine.",
         discussion: """
-            One program, nothing beside it: no database, broker, cache or object store.
+            It is a single program, and needs no database, broker, cache or object store.
 
             Examples:
               magpie setup chat.example.org

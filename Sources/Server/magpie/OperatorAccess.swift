@@ -34,12 +34,12 @@ struct OperatorAccess: Sendable {
     struct Options: ParsableArguments {
         @Option(
             help: """
-                The node's URL for clients. Without it: the server that runs on this machine, or \
-                \(OperatorAccess.usualURL).
+                The node's URL for clients. (default: the server that runs on this machine, or \
+                \(OperatorAccess.usualURL))
                 """)
         var url: String?
 
-        @Option(help: "The server's data directory, or MAGPIE_DATA; mostly it is found by itself.")
+        @Option(help: "The server's data directory, or MAGPIE_DATA; usually found automatically.")
         var data: String?
 
         @Option(help: "A file with the server's operator token, for servers on other machines.")

@@ -11,9 +11,9 @@ struct RelayCommand: AsyncParsableCommand, SettingScope {
     static let configuration = CommandConfiguration(
         commandName: "relay", abstract: "Run a relay: an edge for sockets and cached downloads.",
         discussion: """
-            Clients use a relay as they do a node. It keeps no accounts and no messages, and gets \
-            a group's message once for all its clients. It prints "ready URL" once a node has \
-            let it in. SIGHUP reads its token and its certificate again. See \
+            Clients use a relay just like a node. It keeps no accounts and no messages, and gets a \
+            group's message once for all its clients. It prints "ready URL" once a node has \
+            admitted it. SIGHUP reloads its token and its certificate. See \
             docs/operate/growing.md.
 
             Examples:
@@ -36,7 +36,7 @@ struct RelayCommand: AsyncParsableCommand, SettingScope {
         help: ArgumentHelp("A file with this relay's token.", valueName: "path"))
     var tokenFile: String
     @Option(
-        help: ArgumentHelp("Whom to trust for the nodes' HTTPS, a PEM file.", valueName: "path"))
+        help: ArgumentHelp("The CA to trust for the nodes' HTTPS, a PEM file.", valueName: "path"))
     var upstreamAuthority: String?
     @Option(
         help: ArgumentHelp(

@@ -10,7 +10,7 @@ struct Serve: AsyncParsableCommand, SettingScope {
     static let hasOtherSources = true
     static let configuration = CommandConfiguration(
         commandName: "serve",
-        abstract: "Run a server: one node, alone or of a cluster.",
+        abstract: "Run a server, on its own or as a node of a cluster.",
         discussion: """
             Prints one line, "ready URL", once it serves; open the URL in a browser to chat. \
             SIGTERM and Ctrl-C stop it gracefully. Sent means stored: messages survive kill -9.
@@ -24,9 +24,9 @@ struct Serve: AsyncParsableCommand, SettingScope {
               magpie serve --data /srv/magpie --domain chat.example.org
               magpie serve --config /etc/magpie/magpie.yaml
 
-            Every option can also stand in a configuration file, and in an environment variable: \
-            --disk-budget is diskBudget there, and MAGPIE_DISK_BUDGET. Options win over variables, \
-            and these over the file. "magpie config" checks and prints settings.
+            Every option can also be set in a configuration file or an environment variable: \
+            --disk-budget becomes diskBudget or MAGPIE_DISK_BUDGET. Options override variables, \
+            and variables override the file. "magpie config" checks and prints settings.
             """)
 
     @OptionGroup var options: ServerOptions

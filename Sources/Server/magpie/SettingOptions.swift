@@ -53,7 +53,7 @@ struct SettingOptions<Scope: SettingScope>: ParsableArguments, CustomReflectable
 
     var customMirror: Mirror {
         let file = Option<String?>(
-            help: "Read settings from a file, YAML or JSON; magpie config has more about it.")
+            help: "Read settings from a file, YAML or JSON; see magpie config.")
         var options: [Mirror.Child] = Scope.hasOtherSources ? [(Key.file.stringValue, file)] : []
         for setting in Scope.settings {
             if let flag = setting.flag { options.append((setting.key, Self.option(flag, setting))) }

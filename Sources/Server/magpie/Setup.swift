@@ -10,12 +10,12 @@ struct Setup: DestroyingCommand {
         commandName: "setup",
         abstract: "Set up this machine as the chat server of a domain.",
         discussion: """
-            For a machine of your own with the package installed, and a name that points at it. \
-            Run it as root. It checks both, writes /etc/magpie/magpie.yaml, starts the service, \
-            waits for its certificate, and prints a link for your account as operator. \
-            Others need an invitation. Run it again at any time: it changes nothing that is right, \
-            and asks before it replaces a setting. --yes also goes on where a check says that the \
-            name does not lead here.
+            You need your own machine with the package installed, and a DNS name that points to \
+            it. Run this command as root. It checks both, writes /etc/magpie/magpie.yaml, starts \
+            the service, waits for its certificate, and prints a link to create your operator \
+            account. Others need an invitation. Run it again at any time: it leaves correct \
+            settings alone, and asks before it replaces one. With --yes, it also continues if the \
+            name does not seem to point to this machine.
 
             Examples:
               magpie setup chat.example.org
@@ -25,7 +25,7 @@ struct Setup: DestroyingCommand {
             --tls-key /etc/ssl/private/chat.key
             """)
 
-    @Argument(help: "The name under which people reach the server.")
+    @Argument(help: "The domain name at which people reach the server.")
     var domain: String
 
     @Option(help: "The ACME directory of the authority that certifies the domain.")
@@ -34,7 +34,7 @@ struct Setup: DestroyingCommand {
     @Option(help: "PEM file with the authority to trust for the ACME server itself.")
     var acmeAuthority: String?
 
-    @Option(help: "Where the authority may write to about the certificate.")
+    @Option(help: "Your contact address for the certificate authority.")
     var email: String?
 
     @Option(help: "A certificate of your own with its chain, PEM.")

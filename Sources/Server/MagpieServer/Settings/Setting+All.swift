@@ -24,25 +24,25 @@ extension Setting {
     private static let clients = [
         Setting(
             "data", flag: "data", .path, \.data, sample: "/var/lib/magpie",
-            "Directory that holds everything the server keeps."),
+            "The directory for all of the server's data."),
         Setting(
             "listen", flag: "listen", .address, \.listen, default: "127.0.0.1:8080",
-            "Address and port for clients; port 0 takes a free one. With domains [::]:443."),
+            "Address and port for clients; port 0 picks a free one. With domains: [::]:443."),
         Setting(
             "publicUrl", flag: "public-url", .url, \.publicURL,
             sample: "https://chat.example.org",
-            "URL under which clients reach this node, when it is not what they ask for."),
+            "The URL at which clients reach this node; by default, the host that they ask for."),
         Setting(
             "origins", flag: "origin", .list(.origin), \.origins, default: [], isReloadable: true,
-            "Further origins whose pages may call the API and open WebSockets."),
+            "Additional origins whose pages may call the API and open WebSockets."),
         Setting(
             "trustedProxies", flag: "trusted-proxy", .list(.range), \.trustedProxies,
             default: ["127.0.0.0/8", "::1"], isReloadable: true,
-            "Addresses of proxies whose word counts for where a client comes from."),
+            "Addresses of proxies that are trusted to report a client's address."),
         Setting(
             "relayTokenFile", flag: "relay-token-file", .path, \.relayTokenFile,
             sample: "/etc/magpie/relay-tokens", isReloadable: true,
-            "A file with the tokens of relays, one on each line; without it no relay is let in."),
+            "A file with the tokens of relays, one per line; without it, no relay is admitted."),
         Setting(
             "registration", flag: "registration",
             .choice(Registration.Mode.allCases.map(\.rawValue)), \.registration,
@@ -53,36 +53,36 @@ extension Setting {
                 + "invites. Unless it is set, people on other machines need an invitation."),
         Setting(
             "rateLimits", flag: "rate-limits", .toggle, \.isRateLimited, default: true,
-            "Limits on what users, and strangers of one network, may ask for."),
+            "Rate limits for each user, and for anonymous clients from each network."),
         Setting(
             "rateFactor", flag: "rate-factor", .number(1...1_000, of: "times"), \.rateFactor,
-            default: 1, "By how many times these limits are higher than usual."),
+            default: 1, "A multiplier for the rate limits."),
         Setting(
             "passwordHashing", flag: "password-hashing", .choice(["strong", "weak"]),
             \.passwordHashing, default: "strong",
             "How new passwords are hashed; weak is for tests that make thousands of accounts."),
         Setting(
             "deviceDays", flag: "device-days", .number(1...3_650, of: "days"), \.deviceDays,
-            default: 180, "Days without use after which a device is signed out."),
+            default: 180, "Days until an unused device is signed out."),
         Setting(
             "presenceTtl", flag: "presence-ttl", .number(1...86_400, of: "seconds"),
             \.presenceSeconds, default: 300, "Seconds after which a silent user is offline."),
         Setting(
             "heartbeat", flag: "heartbeat", .number(3...60, of: "seconds"), \.heartbeatSeconds,
-            default: 45, "Seconds between the pings by which idle clients notice a silent node."),
+            default: 45, "Seconds between the pings that let idle clients detect a dead node."),
         Setting(
             "calls", flag: "calls", .toggle, \.offersCalls, default: true,
-            "People may call each other, and the server relays what cannot go directly."),
+            "Allow calls. The server relays media that cannot travel directly."),
         Setting(
             "callPort", flag: "call-port", .number(1...65_535), \.callPort,
             sample: 3_478,
-            "A port for the media of calls, TCP and UDP, where a proxy has the clients' port."),
+            "A port for the media of calls, TCP and UDP, if a proxy owns the clients' port."),
         Setting(
             "jitsiUrl", flag: "jitsi-url", .url, \.jitsiURL, sample: "https://meet.example.org",
             "The Jitsi server on which people hold larger meetings."),
         Setting(
             "encryption", flag: "encryption", .toggle, \.offersEncryption, default: true,
-            "End-to-end encryption may be set up and turned on; what is encrypted stays so."),
+            "Allow end-to-end encryption. Anything already encrypted stays encrypted."),
     ]
 
     private static let provider = [
@@ -106,17 +106,17 @@ extension Setting {
         Setting(
             "oidcScopes", flag: "oidc-scope", .list(.text), \.provider.scopes,
             sample: ["profile", "email", "offline_access"],
-            "Scopes to ask for besides openid; else the usual ones that the provider supports."),
+            "Scopes besides openid; by default, the usual ones that the provider supports."),
         Setting(
             "oidcParameters", flag: "oidc-parameter", .list(.pair), \.provider.parameters,
-            default: [], "Further parameters for the provider's sign-in page, as prompt=consent."),
+            default: [], "Extra parameters for the provider's sign-in page, like prompt=consent."),
         Setting(
             "oidcRequire", flag: "oidc-require", .list(.pair), \.provider.required, default: [],
-            "Claims of which a person needs one, as groups=chat or email=@example.org."),
+            "A person needs one of these claims, such as groups=chat or email=@example.org."),
         Setting(
             "oidcAuthority", flag: "oidc-authority", .path, \.provider.authorityFile,
             sample: "/etc/magpie/authority.pem",
-            "Whom to trust for the provider's HTTPS, a PEM file; for private authorities."),
+            "A PEM file with a private CA to trust for the provider's HTTPS."),
         Setting(
             "oidcCheckSeconds", flag: "oidc-check-seconds", .number(1...1_800, of: "seconds"),
             \.provider.checkSeconds, default: 900,
@@ -130,14 +130,14 @@ extension Setting {
         Setting(
             "pushContact", flag: "push-contact", .contact, \.push.contact,
             sample: "mailto:admin@example.org",
-            "How push services reach the operator; without it, the public URL."),
+            "How push services reach the operator; by default, the public URL."),
         Setting(
             "pushHosts", flag: "push-host", .list(.host), \.push.hosts, default: [],
             "Push services that may be in a private network, or speak plain HTTP."),
         Setting(
             "pushAuthority", flag: "push-authority", .path, \.push.authorityFile,
             sample: "/etc/magpie/authority.pem",
-            "Whom else to trust for the HTTPS of push services, a PEM file."),
+            "A PEM file with additional CAs to trust for the HTTPS of push services."),
     ]
 
     private static let bots = [
@@ -156,18 +156,18 @@ extension Setting {
             "Private key of tlsCertificate, a PEM file."),
         Setting(
             "domains", flag: "domain", .list(.domain), \.domains, default: [],
-            "Names of this server for which it gets certificates by itself."),
+            "This server's domain names, for which it obtains certificates automatically."),
         Setting(
             "acmeDirectory", flag: "acme-directory", .url, \.acmeDirectory,
             default: "https://acme-v02.api.letsencrypt.org/directory",
             "The authority that certifies domains, by the URL of its ACME directory."),
         Setting(
             "acmeEmail", flag: "acme-email", .text, \.acmeEmail, sample: "admin@example.org",
-            "Where that authority may write to."),
+            "Your contact address for the certificate authority."),
         Setting(
             "acmeAuthority", flag: "acme-authority", .path, \.acmeAuthority,
             sample: "/etc/magpie/authority.pem",
-            "Whom to trust for the ACME server itself, a PEM file; for private authorities."),
+            "A PEM file with a private CA to trust for the ACME server itself."),
         Setting(
             "plainListen", flag: "plain-listen", .addressOrOff, \.plainListen, default: "off",
             "With TLS, another port that redirects to https. Port 80 when listen has port 443."),
@@ -180,11 +180,11 @@ extension Setting {
             "Memory for memtables and caches, in MiB."),
         Setting(
             "cores", flag: "cores", .number(1...1_024, of: "cores"), \.cores, sample: 4,
-            "Cores by which it counts its threads and measures its load; without it, as many as "
+            "The cores used to size thread pools and measure load; by default, as many as "
                 + "the machine, the affinity and the control group allow."),
         Setting(
             "eventLoops", flag: "event-loops", .number(1...64, of: "threads"), \.eventLoops,
-            sample: 2, "Threads that serve sockets; without it, half of the cores."),
+            sample: 2, "Threads that serve sockets; by default, half of the cores."),
         Setting(
             "diskBudget", flag: "disk-budget", .number(1_024...1_073_741_824, of: "MiB"),
             \.diskBudgetMegabytes, sample: 100_000,
@@ -196,7 +196,7 @@ extension Setting {
             "How fast tables and files are reread to find damage, in MiB/s; 0 turns this off."),
         Setting(
             "shards", flag: "shards", .number(1...64, of: "shards"), \.shards, default: 1,
-            "Data shards of a new server or cluster. Later only splits add some."),
+            "Data shards of a new server or cluster. Later, only splits add shards."),
     ]
 
     private static let files = [
@@ -216,21 +216,21 @@ extension Setting {
     private static let backups = [
         Setting(
             "backups", flag: "backups", .text, \.backup.address, sample: "/mnt/backup/magpie",
-            "Where nightly backups go: a directory, s3://BUCKET/FOLDER, or off. Without it, the "
+            "Where nightly backups go: a directory, s3://BUCKET/FOLDER, or off. By default, the "
                 + "folder backups in the data directory."),
         Setting(
             "backupHour", flag: "backup-hour", .number(0...23, of: "hours"), \.backup.hour,
-            default: 3, "The hour at which they begin, in the machine's time zone."),
+            default: 3, "The hour at which nightly backups start, in the machine's time zone."),
         Setting(
             "backupsKept", flag: "backups-kept", .number(1...1_000, of: "backups"), \.backup.kept,
-            default: 7, "How many are kept."),
+            default: 7, "How many nightly backups are kept."),
         Setting(
             "backupRate", flag: "backup-rate", .number(1...10_000, of: "MiB/s"),
             \.backup.rateMegabytes, default: 32, "How fast nightly backups read, in MiB/s."),
         Setting(
             "backupPassphraseFile", flag: "backup-passphrase-file", .path, \.backup.passphraseFile,
             sample: "/etc/magpie/backup-passphrase",
-            "A file with the passphrase that encrypts them; S3 needs one."),
+            "A file with the passphrase that encrypts backups; S3 needs one."),
         Setting(
             "backupCredentialsFile", flag: "backup-credentials-file", .path,
             \.backup.credentialsFile, sample: "/etc/magpie/s3-credentials",
@@ -241,19 +241,19 @@ extension Setting {
         Setting(
             "logLevel", flag: "log-level", .choice(Logger.Level.allCases.map(\.rawValue)),
             \.logLevel, default: "notice", isReloadable: true,
-            "From which level on the log has lines. What an operator should know is a notice."),
+            "The lowest level that is logged. What an operator should know is logged as a notice."),
         Setting(
             "logFormat", flag: "log-format", .choice(LogFormat.allCases.map(\.rawValue)),
-            \.logFormat, default: "text", "Lines of the log for people, or as JSON for programs."),
+            \.logFormat, default: "text", "The log format: text for people, or JSON for programs."),
     ]
 
     private static let joined = Setting(
         "joined", flag: "joined", .toggle, \.hasJoined, default: false,
-        "This node belongs to a cluster by invitation, so an empty directory starts no new server.")
+        "This node joined a cluster by invitation, so an empty directory starts no new server.")
 
     private static let movedNodes = Setting(
         "movedNodes", flag: "moved-node", .list(.pair), \.movedNodes, default: [],
-        "New peer addresses of nodes that have joined and then moved, as 2=10.1.0.2:9080.")
+        "New peer addresses of nodes that have joined and then moved, such as 2=10.1.0.2:9080.")
 
     private static let cluster = Setting(
         "cluster", flag: nil, ClusterSettings.form, \.cluster,
@@ -265,5 +265,5 @@ extension Setting {
                 ["number": 3, "peer": "10.0.0.3:9080", "url": "https://chat3.example.org"],
             ],
         ],
-        "The cluster this node is a part of, as docs/operate/clusters.md describes it.")
+        "The cluster that this node belongs to; see docs/operate/clusters.md.")
 }

@@ -8,12 +8,12 @@ import WireProtocol
 struct Admin: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "admin",
-        abstract: "Look at a server or a cluster and operate it.",
+        abstract: "Inspect and operate a server or a cluster.",
         discussion: """
-            Run it on the machine of a node, as root or as the user who runs the node: it finds \
-            the server and the proof that you are its operator. From another machine give --url \
-            and --token-file, a copy of the file operator-token in the node's data directory. \
-            docs/operate/people.md covers accounts and invitations, docs/operate/clusters.md nodes.
+            Run it on a node's machine, as root or as the user who runs the node: it finds the \
+            server and its operator token. From another machine, give --url and --token-file, a \
+            copy of the file operator-token in the node's data directory. docs/operate/people.md \
+            covers accounts and invitations, and docs/operate/clusters.md covers nodes.
 
             Examples:
               magpie admin status
@@ -55,7 +55,7 @@ struct Admin: AsyncParsableCommand {
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "status",
-            abstract: "Show the health of the cluster in a few lines.",
+            abstract: "Show the cluster's health.",
             discussion: """
                 It exits with 1 if the node is not ready, or a shard has no leader.
 
@@ -64,7 +64,7 @@ struct Admin: AsyncParsableCommand {
                   magpie admin status --check || echo "the cluster needs help"
                 """)
         @OptionGroup var target: Target
-        @Flag(help: "Also exit with 1 if another node is away, or any node is in trouble.")
+        @Flag(help: "Also exit with 1 if another node is down, or any node is in trouble.")
         var check: Bool = false
 
         func run() async throws {
@@ -78,7 +78,7 @@ struct Admin: AsyncParsableCommand {
     struct Nodes: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "nodes",
-            abstract: "List all nodes, as the asked node sees them.")
+            abstract: "List the nodes known to the node that answers.")
         @OptionGroup var target: Target
 
         func run() async throws { try await target.show(ClusterCalls.nodes()) }
@@ -87,7 +87,7 @@ struct Admin: AsyncParsableCommand {
     struct Shards: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "shards",
-            abstract: "List all shards, as the asked node sees them.")
+            abstract: "List the shards known to the node that answers.")
         @OptionGroup var target: Target
 
         @Flag(help: "Show which slots each shard owns instead.") var slots = false
@@ -106,13 +106,13 @@ struct Admin: AsyncParsableCommand {
             commandName: "transfer",
             abstract: "Hand a shard's leadership to another node.",
             discussion: """
-                No data moves. The shard goes to that node as soon as it is ready, also outside \
-                the leader region. It stays there, and returns after a failure, until \
+                No data moves. The node takes over as soon as it is ready, even outside the leader \
+                region. It stays the leader, and leads again after a failure, until you run \
                 "magpie admin placement set --unpin".
                 """)
         @OptionGroup var target: Target
         @Option(help: "The shard.") var shard: UInt32
-        @Option(help: "The node that is to lead it.") var node: UInt16
+        @Option(help: "The node that should lead it.") var node: UInt16
 
         func run() async throws {
             try await target.change(

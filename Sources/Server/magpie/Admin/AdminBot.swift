@@ -8,9 +8,9 @@ struct AdminBot: AsyncParsableCommand {
         commandName: "bot",
         abstract: "Add and change bots.",
         discussion: """
-            A bot that was written for Slack needs its tokens and this server's URL with /api/ \
-            at the end. People add it to groups like anybody else. "magpie admin user" \
-            disables and deletes it. docs/use/integrations.md has an example.
+            A bot that was written for Slack needs its tokens and this server's URL with /api/ at \
+            the end. People add it to groups like any other user. "magpie admin user" disables and \
+            deletes it. docs/use/integrations.md has an example.
 
             Examples:
               magpie admin bot add robin --command /deploy
@@ -23,10 +23,10 @@ extension AdminBot {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add",
-            abstract: "Make a bot, and print its secrets.",
+            abstract: "Create a bot, and print its secrets.",
             discussion: """
-                The secrets are shown only this once. Without --events-url the bot takes its \
-                events by Socket Mode.
+                The secrets are shown only once. Without --events-url, the bot receives its events \
+                through Socket Mode.
 
                 Examples:
                   magpie admin bot add robin --command /deploy
@@ -73,9 +73,9 @@ extension AdminBot {
         @Argument(help: "Its user name.") var name: String
         @Option(help: "The name that people see.") var displayName: String?
         @Option(help: "Where its events are posted; empty for Socket Mode.") var eventsUrl: String?
-        @Option(help: "A slash command that it gets; may be repeated.")
+        @Option(help: "A slash command to add; may be repeated.")
         var addCommand: [String] = []
-        @Option(help: "A slash command that it loses; may be repeated.")
+        @Option(help: "A slash command to remove; may be repeated.")
         var removeCommand: [String] = []
         @OptionGroup var target: Admin.Target
 

@@ -11,12 +11,12 @@ extension Admin {
         static let configuration = CommandConfiguration(
             commandName: "new-key",
             abstract:
-                "Revoke all tokens and links, after a data directory has leaked.",
+                "Replace the signing key, and sign everybody out.",
             discussion: """
-                The server signs with a new key from now on. Everybody signs in again, and guests \
-                need a new link. Invitations of people and of nodes, links to files and the \
-                operator's token stop working. Each node makes a new key for its peers, and gets a \
-                new HTTPS certificate if it has obtained its own. Backups still open.
+                Use this if a data directory has leaked. Everybody must sign in again, and guests \
+                need a new link. Invitations for people and nodes, links to files and the \
+                operator's token stop working. Each node generates a new peer key, and gets a new \
+                HTTPS certificate if it obtains its own. Existing backups stay readable.
 
                 The command names the nodes that it could not reach, and what you must replace \
                 yourself. docs/operate/secrets.md lists all secrets.
@@ -66,9 +66,9 @@ extension Admin {
             abstract: "Add a node to the cluster.",
             discussion: """
                 Start the new node with a configuration file that names all nodes, itself \
-                included; it waits until this command tells the others. It gets its shards, \
-                and then votes if the placement has a use for its vote. More nodes carry more \
-                messages only after "magpie admin placement set --learners off".
+                included; it waits until this command tells the others. It receives its shards, \
+                and then becomes a voter if the placement needs one. More nodes increase message \
+                throughput only after "magpie admin placement set --learners off".
 
                 Example:
                   magpie admin add-node --node 4 --peer db4:9080 --node-url https://db4:8080
@@ -100,12 +100,13 @@ extension Admin {
     struct RemoveNode: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove-node",
-            abstract: "Take a node out of the cluster, for good.",
+            abstract: "Remove a node from the cluster permanently.",
             discussion: """
-                Its replicas leave their groups; then it is no peer any more. If it lives, let it \
-                run: it deletes its secrets and its data, and stops. One node at a time; refused \
-                where the others would have no majority, all still fetch files, or have no room \
-                for its files. Until it is gone, --cancel takes the removal back.
+                Its replicas leave their groups, and then it stops being a peer. If it is still \
+                running, let it run: it deletes its secrets and its data, and stops. Remove one \
+                node at a time. The removal is refused if the other nodes would have no majority, \
+                are all still fetching files, or have no room for its files. Until the node is \
+                gone, --cancel undoes the removal.
 
                 Examples:
                   magpie admin remove-node --node 4
@@ -180,12 +181,13 @@ extension Admin {
     struct ReplaceNode: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "replace-node",
-            abstract: "Put a new machine in the place of a lost node, under the same number.",
+            abstract: "Replace a lost node with a new machine, under the same number.",
             discussion: """
                 The new machine starts with an empty data directory and the same number; this \
-                tells the others where it is now. When only the disk was lost and the addresses \
-                are the same, nothing need be said: start the node with an empty directory. For a \
-                node that has moved with its data, this stores the addresses that the files name.
+                command tells the others where it is now. If only the disk was lost and the \
+                addresses are the same, just start the node with an empty directory. For a node \
+                that has moved with its data, this command stores the addresses given in the \
+                configuration files.
 
                 The lost machine's certificate stays valid for that number. To shut it out, use \
                 "magpie admin invite-node --replace" instead.

@@ -6,7 +6,7 @@ import WireProtocol
 struct AdminConversation: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "conversation",
-        abstract: "List conversations and their members, and name a group's owner.",
+        abstract: "List conversations and their members, and add an owner to a group.",
         discussion: """
             Examples:
               magpie admin conversation list
@@ -89,10 +89,11 @@ extension AdminConversation {
     struct AddOwner: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add-owner",
-            abstract: "Make a member an owner of a group, such as one whose owner is disabled.",
+            abstract: "Make a member an owner of a group, for example if its owner is disabled.",
             discussion: """
-                The members see it. The other owners stay owners until the new one changes that. \
-                For somebody who is no member: 'magpie admin invite create --conversation ID'.
+                The members see the change. The other owners stay owners until the new one changes \
+                that. To add someone who is not a member, use 'magpie admin invite create \
+                --conversation ID'.
 
                 Example:
                   magpie admin conversation add-owner ID bea

@@ -6,7 +6,7 @@ import WireProtocol
 struct AdminErasure: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "erasure",
-        abstract: "Check that erased content has left all disks, or remove it now.",
+        abstract: "Check that erased content is gone from all disks, or purge it now.",
         discussion: """
             Examples:
               magpie admin erasure verify "a few words of the message"
@@ -23,10 +23,10 @@ extension AdminErasure {
             abstract: "Search the raw files of every node for a text.",
             discussion: """
                 Each node reads its log, all versions of all rows, its search index, its uploads \
-                and whatever else lies in its data directory, and names its side copies. It does \
-                not search backups. It also names open reports that keep a copy. It \
-                ends with 0 when all nodes were searched and none has the text. Give words that no \
-                other message has, as they were written.
+                and anything else in its data directory, and lists its side copies. Backups are \
+                not searched. The command also lists open reports that keep a copy. It exits with \
+                0 if all nodes were searched and none has the text. Give words that appear in no \
+                other message, exactly as they were written.
 
                 Examples:
                   magpie admin erasure verify "the safe's code is 4711"
@@ -66,11 +66,11 @@ extension AdminErasure {
     struct Purge: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "purge",
-            abstract: "Have erased content leave every disk now, instead of within hours.",
+            abstract: "Purge erased content from every disk now, instead of within hours.",
             discussion: """
-                Each node goes on in the background, and rewrites the tables and the parts of its \
-                search index that hold erased messages. 'magpie admin erasure verify' shows when \
-                it is done. Uploads still take up to 90 minutes after the erasure.
+                In the background, each node rewrites the tables and the parts of its search index \
+                that hold erased messages. 'magpie admin erasure verify' shows when it is done. \
+                Uploads still take up to 90 minutes after the erasure.
 
                 Example:
                   magpie admin erasure purge
@@ -90,10 +90,10 @@ extension AdminErasure {
     struct Copies: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "copies",
-            abstract: "List the side copies of every node, and how each ends.",
+            abstract: "List every node's side copies, and when each is deleted.",
             discussion: """
-                Backups, and what upgrades, rebuilds and repairs have set aside, keep what is \
-                erased later. Most of them end by themselves.
+                Side copies are backups, and data that upgrades, rebuilds and repairs have set \
+                aside. They keep content that is erased later. Most are deleted automatically.
 
                 Example:
                   magpie admin erasure copies
@@ -118,14 +118,14 @@ extension AdminErasure {
             commandName: "delete-copy",
             abstract: "Delete a side copy that the Server page asks about.",
             discussion: """
-                'magpie admin erasure copies' lists their names. A copy that would end in some \
-                hours or days can be deleted early, too.
+                'magpie admin erasure copies' lists their names. You can also delete a copy early \
+                that would expire in a few hours or days.
 
                 Examples:
                   magpie admin erasure delete-copy damaged-repair-1
                   magpie admin erasure delete-copy /var/lib/magpie/backups --node 2 --yes
                 """)
-        @Argument(help: "The copy, as the list names it.") var name: String
+        @Argument(help: "The copy's name, from the list.") var name: String
         @Option(help: "The node that has it. (default: the one that answers)") var node: UInt16?
         @OptionGroup var target: Admin.Target
         @OptionGroup var consent: Consent

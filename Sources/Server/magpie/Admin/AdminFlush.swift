@@ -7,10 +7,10 @@ extension Admin {
     struct Flush: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "flush",
-            abstract: "Have a node write its newest rows to tables now.",
+            abstract: "Write a node's newest rows to tables now.",
             discussion: """
-                New rows are safe in the log, and reach tables within ten minutes. Use this to \
-                see them in tables with magpie-dump. It concerns only the node that you ask, and \
+                New rows are safe in the log, and reach tables within ten minutes. Use this to see \
+                them in tables with magpie-dump. It affects only the node that answers, and \
                 returns when the tables are durable.
 
                 Examples:

@@ -10,9 +10,10 @@ extension Admin {
             commandName: "hot",
             abstract: "Show the busiest nodes, shards and conversations, and what would help.",
             discussion: """
-                All figures are averages over the last 30 seconds. A node's load is the used share \
-                of what is scarcest: its processors, the lane that applies messages, or its \
-                sockets. A shard's "busy" is its share of that lane's time, on a node that has it.
+                All figures are averages over the last 30 seconds. A node's load is the \
+                utilisation of its scarcest resource: its processors, the lane that applies \
+                messages, or its sockets. A shard's "busy" is its share of that lane's time, on a \
+                node that has it.
 
                 Changes are messages, edits, reactions, read marks and the like. Deliveries count \
                 only the sockets of the node that answers. docs/operate/monitoring.md has more.

@@ -19,11 +19,12 @@ extension AdminInvite {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create",
-            abstract: "Print a link with which people make an account.",
+            abstract: "Print a link that lets people create an account.",
             discussion: """
-                Without options it lets one person in, within seven days. With --conversation \
-                they also join that group, and so can people who have an account. With --guests \
-                as well, the link makes guests: they have no password and see only that group.
+                Without options it lets one person in, within seven days. With --conversation they \
+                also join that group, and people who already have an account can use the link too. \
+                With --guests as well, the link admits guests: they have no password and see only \
+                that group.
 
                 Examples:
                   magpie admin invite create
@@ -43,7 +44,7 @@ extension AdminInvite {
 
         @Option(
             help: ArgumentHelp(
-                "Make guests, who stay so long from now, such as 3d.", valueName: "time"),
+                "Admit guests for this long from now, such as 3d.", valueName: "time"),
             transform: TimeSpan.init)
         var guests: TimeSpan?
 
@@ -85,7 +86,7 @@ extension AdminInvite {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
-            abstract: "List everybody's invitations that still work.",
+            abstract: "List all valid invitations.",
             discussion: """
                 Example:
                   magpie admin invite list --json
@@ -101,7 +102,7 @@ extension AdminInvite {
     struct Revoke: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "revoke",
-            abstract: "End an invitation.",
+            abstract: "Revoke an invitation.",
             discussion: """
                 People who have already used it stay.
 

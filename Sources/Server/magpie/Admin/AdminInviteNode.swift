@@ -10,7 +10,7 @@ extension Admin {
     struct InviteNode: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "invite-node",
-            abstract: "Print the command with which a new machine joins this server or cluster.",
+            abstract: "Print the command that joins a new machine to this server or cluster.",
             discussion: """
                 Run it on the machine of any node. Run the printed command on the new machine; it \
                 works once. The first time, a single server restarts itself to listen for other \
@@ -29,13 +29,13 @@ extension Admin {
         var peer: String?
         @Option(
             name: .customLong("node-url"),
-            help: "For a single server: where clients reach it, unless its settings tell.")
+            help: "For a single server: where clients reach it, unless its settings say so.")
         var nodeURL: String?
         @Option(
-            help: "How long the invitation works, as 30min or 2d. (default: 1h)",
+            help: "How long the invitation works, such as 30min or 2d. (default: 1h)",
             transform: TimeSpan.init)
         var expires: TimeSpan?
-        @Option(help: "The lost node whose place the new machine takes.") var replace: UInt16?
+        @Option(help: "The lost node that the new machine replaces.") var replace: UInt16?
         @Flag(help: "List the invitations instead.") var list: Bool = false
         @Option(help: "Revoke the invitation with this name instead.") var revoke: String?
         @OptionGroup var consent: Consent

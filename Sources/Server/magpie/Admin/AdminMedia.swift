@@ -7,7 +7,7 @@ import WireProtocol
 struct AdminMedia: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "media",
-        abstract: "Look at uploaded files, and verify them.",
+        abstract: "Inspect and verify uploaded files.",
         discussion: """
             Examples:
               magpie admin media status
@@ -31,11 +31,10 @@ struct AdminMedia: AsyncParsableCommand {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "verify",
-            abstract: "Have every node read all its files, and mend damaged ones.",
+            abstract: "Read all files on every node, and repair damaged ones.",
             discussion: """
-                Nodes read at the rate of the setting mediaRate, and go on if you interrupt \
-                this command. It ends with 0 when every node has its files intact, and with \
-                1 otherwise.
+                Nodes read at the rate set by mediaRate, and continue if you interrupt this \
+                command. It exits with 0 if every node's files are intact, and with 1 otherwise.
 
                 Example:
                   magpie admin media verify

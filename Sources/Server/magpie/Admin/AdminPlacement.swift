@@ -22,11 +22,11 @@ extension Admin {
     struct LabelNode: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "label-node",
-            abstract: "Say in which region and zone a node stands, or make it a standby.",
+            abstract: "Set a node's region and zone, or make it a standby.",
             discussion: """
-                Votes move if the cluster survives more that way. What you leave out stays as it \
-                is, and an empty label removes it. Write the labels into the configuration files \
-                too: those count after a restore.
+                Votes move if that makes the cluster more fault-tolerant. Labels that you omit \
+                stay as they are, and an empty value removes a label. Write the labels into the \
+                configuration files too: they apply after a restore.
 
                 Examples:
                   magpie admin label-node --node 1 --region eu --zone eu-1
@@ -52,8 +52,8 @@ extension Admin {
     struct Placement: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "placement",
-            abstract: "Say what the cluster must survive, and where leaders and files belong.",
-            discussion: "\"magpie admin plan\" shows what is in force.",
+            abstract: "Set what the cluster must survive, and where leaders and files belong.",
+            discussion: "\"magpie admin plan\" shows the current placement.",
             subcommands: [SetPlacement.self])
     }
 
@@ -66,7 +66,8 @@ extension Admin {
         enum Learners: String, CaseIterable, ExpressibleByArgument { case on, off }
 
         static let configuration = CommandConfiguration(
-            commandName: "set", abstract: "Change the placement; what you leave out stays.",
+            commandName: "set",
+            abstract: "Change the placement; omitted options keep their values.",
             discussion: """
                 A placement that the nodes cannot meet is refused, and so is any later change of \
                 nodes that would break it. docs/operate/growing.md has more.
@@ -79,40 +80,44 @@ extension Admin {
                   magpie admin placement set --learners off --busy 60
                 """)
         @OptionGroup var target: Target
-        @Option(help: "The loss that must leave a majority; auto is a zone where that is possible.")
+        @Option(help: "The failure that a majority must survive; auto means a zone, if possible.")
         var survive: PlacementPolicy.Survival?
         @Option(help: "The region of all leaders; empty for any.")
         var leaderRegion: String?
         @Option(
-            help: "Milliseconds between the furthest voters and back; elections wait for ten.",
+            help: "The longest round trip between voters, in ms; elections wait ten of them.",
             transform: Self.milliseconds)
         var roundTrip: UInt64?
-        @Option(help: "What a move by load must gain, in percent of a node; at first 10.")
+        @Option(
+            help: "The gain that justifies a move, in percent of a node's capacity. (default: 10)")
         var gain: UInt64?
-        @Option(help: "How long that must last; at first 5min.", transform: TimeSpan.init)
+        @Option(help: "How long the imbalance must last. (default: 5min)", transform: TimeSpan.init)
         var sustain: TimeSpan?
-        @Option(help: "How long a shard then stays; at first 1h.", transform: TimeSpan.init)
+        @Option(
+            help: "How long a shard stays after a move. (default: 1h)", transform: TimeSpan.init)
         var cooldown: TimeSpan?
         @Option(
-            help: "How long a node is left alone after its start; at first 10min.",
+            help: "How long balancing ignores a node after it starts. (default: 10min)",
             transform: TimeSpan.init)
         var warmup: TimeSpan?
         @Option(
             help: "Split a shard whose rows exceed this many MB (10^6 bytes). (default: 50000)",
             transform: Self.megabytes)
         var shardSize: UInt64?
-        @Option(help: "How many nodes keep each file; at first all. With 3, shards may split.")
+        @Option(help: "How many nodes keep each file. With 3, shards may split. (default: all)")
         var replicas: Replicas?
-        @Option(help: "With off, three nodes keep each conversation and file; at first on.")
+        @Option(help: "With off, three nodes keep each conversation and file. (default: on)")
         var learners: Learners?
-        @Option(help: "Percent of apply time at which a node then gives shards away; at first 70.")
+        @Option(
+            help: "Without learners, the apply load (%) at which a node sheds shards. (default: 70)"
+        )
         var busy: UInt64?
         @Option(
             help: "How fast a node fetches files, in MB/s (10^6 bytes); 0 for its mediaRate.",
             transform: Self.megabytes)
         var moveRate: UInt64?
         @Option(
-            help: "How long a node may be away before others take its files; at first 30min.",
+            help: "How long a node may be down before others take its files. (default: 30min)",
             transform: TimeSpan.init)
         var replaceAfter: TimeSpan?
         @Flag(help: "Let the planner move the leaders that were chosen with transfer.")

@@ -11,11 +11,11 @@ extension Admin {
 
         static let configuration = CommandConfiguration(
             commandName: "plan",
-            abstract: "Show who should vote and lead, what that survives, and the steps left.",
+            abstract: "Show the planned voters and leaders, what they survive, and the steps left.",
             discussion: """
-                While the plan is paused, no leader moves because of load, no move begins for the \
-                sake of balance, and no shard splits by itself. Elections, the replacement of \
-                a lost node and your own changes go on.
+                While the plan is paused, no leader moves because of load, no balancing move \
+                begins, and no shard splits automatically. Elections, the replacement of a lost \
+                node and your own changes continue.
 
                 Examples:
                   magpie admin plan
@@ -23,9 +23,9 @@ extension Admin {
                   magpie admin plan pause
                 """)
         @OptionGroup var target: Target
-        @Argument(help: "Stop balancing and splitting, or begin again.")
+        @Argument(help: "Pause or resume balancing and splitting.")
         var action: Action?
-        @Option(help: "Show what removing this node would lead to, and change nothing.")
+        @Option(help: "Show the effect of removing this node, without changing anything.")
         var withoutNode: UInt16?
 
         func validate() throws {

@@ -8,7 +8,7 @@ extension Admin {
     struct Relays: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "relays",
-            abstract: "List the relays that are linked to the asked node.",
+            abstract: "List the relays linked to the node that answers.",
             discussion: """
                 Events are dropped when a link cannot keep up; its clients then fetch what they \
                 missed. To shut a relay out, delete its line in relayTokenFile and reload, on \

@@ -36,7 +36,7 @@ extension AdminReport {
     struct Erase: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "erase",
-            abstract: "Erase the message that a report is about, with its files, for everybody.",
+            abstract: "Erase a reported message and its files for everybody.",
             discussion: """
                 It shows the message and asks first. The report stays open, with its copy of the \
                 text, until you close it.

@@ -44,12 +44,13 @@ extension AdminRetention {
         static let configuration = CommandConfiguration(
             commandName: "set",
             abstract:
-                "Set the default for conversations that have not chosen, or the maximum for all.",
+                "Set the default retention of conversations, or the maximum for all of them.",
             discussion: """
-                Each is "keep", a time after sending such as 90d, 6mo or 1y, or "received": once \
-                every member has read it, and after 30 days at the latest. It applies to earlier \
-                messages too, so the command counts them and asks. They are erased for good after \
-                a delay, in which setting the earlier limits again undoes the change.
+                The default applies to conversations without a limit of their own. Each limit is \
+                "keep", a time after sending such as 90d, 6mo or 1y, or "received": once every \
+                member has read it, and after 30 days at the latest. A limit applies to earlier \
+                messages too, so the command counts them and asks first. They are erased \
+                permanently after a delay; until then, restoring the old limits undoes the change.
 
                 Examples:
                   magpie admin retention set --text 1y --files 90d --dry-run
@@ -64,7 +65,7 @@ extension AdminRetention {
         @Option(
             name: .customLong("delay"),
             help: ArgumentHelp(
-                "How long a shorter limit waits, or \"none\". Half an hour if left out.",
+                "The delay before a shorter limit applies, or \"none\". (default: 30min)",
                 valueName: "time"),
             transform: { $0.lowercased() == "none" ? 0 : try TimeSpan($0).milliseconds })
         var givenDelayMs: Milliseconds?
@@ -107,11 +108,11 @@ extension AdminRetention {
     struct Exempt: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "exempt",
-            abstract: "Let nothing expire in a conversation, whatever is set.",
+            abstract: "Exempt a conversation from all retention limits.",
             discussion: """
-                Its members see that, and the audit log records it. They can still erase messages \
-                by hand. When the exemption ends, all that is overdue expires at once, so the \
-                command counts it and asks.
+                Its members see the exemption, and the audit log records it. They can still erase \
+                messages by hand. When the exemption ends, everything overdue expires at once, so \
+                the command counts it and asks first.
 
                 Examples:
                   magpie admin retention exempt ID

@@ -9,7 +9,7 @@ extension Admin {
             commandName: "settings",
             abstract: "Show or change who may join and invite, and who needs a second factor.",
             discussion: """
-                Changes hold at once on all nodes. For all other settings see 'magpie config'.
+                Changes apply at once on all nodes. For all other settings see 'magpie config'.
 
                 Examples:
                   magpie admin settings
@@ -27,7 +27,7 @@ extension Admin {
         @Option(help: "Whether newcomers need an invitation, even if 'registration' is open.")
         var invitationRequired: Choice?
 
-        @Option(help: "Who can do nothing until they have set up a second factor.")
+        @Option(help: "Who must set up a second factor before they can do anything else.")
         var secondFactorRequired: SecondFactorRequirement?
 
         @Option(
@@ -36,7 +36,8 @@ extension Admin {
         var addGroup: ConversationID?
 
         @Option(
-            help: "The id of a group that they no longer join.", transform: ConversationID.typed)
+            help: "The id of a group that new accounts should no longer join.",
+            transform: ConversationID.typed)
         var removeGroup: ConversationID?
 
         @OptionGroup var target: Target

@@ -7,11 +7,11 @@ extension Admin {
     /// `magpie admin split` divides a shard, and waits until the new one has a leader.
     struct SplitShard: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "split", abstract: "Divide a shard in two, while people go on chatting.",
+            commandName: "split", abstract: "Split a shard in two, without interrupting chats.",
             discussion: """
-                A new shard takes the upper slots. No message is copied. A cluster does this by \
-                itself for shards above the size of "placement set --shard-size". Shards cannot \
-                be merged again, and each costs some throughput. The split goes on if you \
+                A new shard takes the upper slots. No message is copied. A cluster does this \
+                automatically for shards larger than "placement set --shard-size". Shards cannot \
+                be merged again, and each costs some throughput. The split continues if you \
                 interrupt this command.
 
                 Examples:
@@ -20,8 +20,8 @@ extension Admin {
                   magpie admin split --shard 1 --slot 8192
                 """)
         @OptionGroup var target: Target
-        @Option(help: "The shard to divide.") var shard: UInt32
-        @Option(help: "The first slot of the new shard; without it, where the bytes are halved.")
+        @Option(help: "The shard to split.") var shard: UInt32
+        @Option(help: "The new shard's first slot. (default: the slot that halves the bytes)")
         var slot: UInt64?
 
         func run() async throws {

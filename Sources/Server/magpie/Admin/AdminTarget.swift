@@ -12,7 +12,7 @@ extension Admin {
 
         @OptionGroup var access: OperatorAccess.Options
 
-        @Flag(help: "Print the node's answer as JSON, one object a line.")
+        @Flag(help: "Print the node's answer as JSON, one object per line.")
         var json = false
 
         /// Prints the answer to a call.

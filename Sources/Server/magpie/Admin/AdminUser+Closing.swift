@@ -6,16 +6,16 @@ import WireProtocol
 extension AdminUser {
     /// The option of the commands that dismiss an account.
     struct Keeping: ParsableArguments {
-        @Flag(help: "Keep the bots' tokens and the webhooks that the account knows.")
+        @Flag(help: "Do not revoke the bot tokens and webhooks that the account knows.")
         var keepIntegrations = false
     }
 
     struct RemoveAdmin: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove-admin",
-            abstract: "Take an operator's rights from an account.",
+            abstract: "Revoke an account's operator rights.",
             discussion: """
-                The bots' tokens and others' invitations that it has seen stop working.
+                Bot tokens and other people's invitations that it has seen stop working.
 
                 Examples:
                   magpie admin user remove-admin bea
@@ -44,8 +44,8 @@ extension AdminUser {
             commandName: "reset-password",
             abstract: "Give an account a new password, and sign its devices out.",
             discussion: """
-                Prints the password, only this once. The account's invitations are revoked. A \
-                second factor stays: see 'remove-second-factor'.
+                The password is shown only once. The account's invitations are revoked. A second \
+                factor stays: see 'remove-second-factor'.
 
                 Example:
                   magpie admin user reset-password bea
@@ -71,7 +71,7 @@ extension AdminUser {
     struct SignOut: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "sign-out",
-            abstract: "Sign all devices of an account out.",
+            abstract: "Sign an account out on all devices.",
             discussion: """
                 The password stays valid. The account's invitations are revoked.
 
@@ -100,7 +100,7 @@ extension AdminUser {
             commandName: "disable",
             abstract: "Sign an account out, and keep it from signing in.",
             discussion: """
-                Its messages and groups stay. Its invitations, its webhooks and the bots' tokens \
+                Its messages and groups stay. Its invitations, its webhooks and the bot tokens \
                 that it has seen stop working. 'enable' lets the person in again.
 
                 Examples:
@@ -128,12 +128,12 @@ extension AdminUser {
     struct Delete: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "delete",
-            abstract: "Delete an account for good.",
+            abstract: "Delete an account permanently.",
             discussion: """
-                Its name, picture, password and devices go, and it leaves its groups. Its \
+                Its name, picture, password and devices are deleted, and it leaves its groups. Its \
                 messages stay under "Deleted account" unless you erase them, which can take \
-                minutes. Nobody can take the user name again. The command says how much will go, \
-                and asks first. In a script it needs --yes.
+                minutes. Nobody can take the user name again. The command says how much it will \
+                delete, and asks first. In a script it needs --yes.
 
                 Examples:
                   magpie admin user delete bea

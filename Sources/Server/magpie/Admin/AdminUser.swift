@@ -7,7 +7,7 @@ import WireProtocol
 struct AdminUser: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "user",
-        abstract: "List, make, disable and delete accounts, and reset passwords.",
+        abstract: "List, create, disable and delete accounts, and reset passwords.",
         discussion: """
             Examples:
               magpie admin user list
@@ -38,7 +38,7 @@ extension AdminUser {
     struct Invite: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "invite",
-            abstract: "Print a link with which somebody takes over an imported account.",
+            abstract: "Print a link that lets someone claim an imported account.",
             discussion: """
                 Whoever opens it within 30 days gets the account and its conversations.
 
@@ -55,13 +55,13 @@ extension AdminUser {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
-            abstract: "List accounts by user name, or find some.",
+            abstract: "List accounts by user name, or search for them.",
             discussion: """
                 Examples:
                   magpie admin user list
                   magpie admin user list ray --json
                 """)
-        @Argument(help: "The beginning of a word in the user name or the shown name.")
+        @Argument(help: "The beginning of a word in the user name or display name.")
         var query: String?
         @OptionGroup var target: Admin.Target
 
@@ -93,10 +93,10 @@ extension AdminUser {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add",
-            abstract: "Make an account, whatever the mode of registration.",
+            abstract: "Create an account, regardless of the registration mode.",
             discussion: """
-                Prints the account's first password, only this once. Give it to the person, who \
-                can change it in the web client.
+                The account's first password is shown only once. Give it to the person, who can \
+                change it in the web client.
 
                 Examples:
                   magpie admin user add bea
@@ -141,7 +141,7 @@ extension AdminUser {
             abstract: "Make an account an operator.",
             discussion: """
                 Operators get the Server page in the web client. They can reset anybody's \
-                password, and so enter that account.
+                password, and so gain access to that account.
 
                 Example:
                   magpie admin user make-admin bea
@@ -157,10 +157,11 @@ extension AdminUser {
     struct Restrict: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "restrict",
-            abstract: "Keep an account to the conversations that others put it in.",
+            abstract: "Limit an account to the conversations that others add it to.",
             discussion: """
-                It keeps its conversations, but finds no people and no open groups, and inherits \
-                no group. An import restricts the guests of Slack and Mattermost in this way.
+                It keeps its conversations, but cannot find people or open groups, and never \
+                inherits a group. An import restricts the guests of Slack and Mattermost in this \
+                way.
 
                 Example:
                   magpie admin user restrict agnes

@@ -24,7 +24,7 @@ extension AdminWebhook {
             commandName: "create",
             abstract: "Print a new URL that posts to a group.",
             discussion: """
-                The URL is shown only this once. "magpie admin conversation list" shows the groups.
+                The URL is shown only once. "magpie admin conversation list" shows the groups.
 
                 Example:
                   magpie admin webhook create --conversation ID --name Alerts
@@ -60,7 +60,7 @@ extension AdminWebhook {
     struct Revoke: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "revoke",
-            abstract: "End a webhook.",
+            abstract: "Revoke a webhook.",
             discussion: """
                 Its URL stops working, and its messages stay.
 

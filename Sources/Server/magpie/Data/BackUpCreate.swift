@@ -14,9 +14,10 @@ extension BackUp {
             commandName: "create",
             abstract: "Add a backup to a directory or an S3 address.",
             discussion: """
-                It holds everything that was acknowledged before it began, and writes only what \
-                the place does not have yet. Old backups are deleted once the new one is complete. \
-                If it is interrupted, run it again. It ends with 0 when the backup is whole.
+                A backup holds everything that was acknowledged before it began. The command \
+                writes only what the destination does not have yet. Old backups are deleted once \
+                the new one is complete. If it is interrupted, run it again. It exits with 0 if \
+                the backup is complete.
 
                 Examples:
                   magpie backup --out /mnt/backup/magpie
@@ -29,13 +30,13 @@ extension BackUp {
 
         @Option(
             help: """
-                Keep only so many backups, the newest. A script needs --yes for that. (default: \
-                as the server's backupsKept says, and one for each of as many days as the place \
+                Keep only this many of the newest backups. A script also needs --yes. (default: \
+                follow the server's backupsKept, but keep as many daily backups as the destination \
                 has now)
                 """)
         var keep: Int?
 
-        @Flag(help: "Hand the place over to this server, after a restore, recovery or rollback.")
+        @Flag(help: "Take over the destination, after a restore, recovery or rollback.")
         var takeOver = false
 
         @Option(help: "How fast to read, in MiB/s.") var rate = 32

@@ -11,15 +11,15 @@ extension BackUp {
             commandName: "prune",
             abstract: "Delete old backups without making a new one.",
             discussion: """
-                It needs no server and no free space. It first reads all backups: the newest whole \
-                one stays in any case, unless you keep none.
+                It needs no server and no free space. It first reads all backups: the newest \
+                intact one is always kept, unless you give --keep 0.
 
                 Examples:
                   magpie backup prune /mnt/backup/magpie --keep 2
                   magpie backup prune /var/lib/magpie/backups --keep 0
                 """)
         @Argument(help: "A directory, or s3://BUCKET/FOLDER.") var place: String
-        @Option(help: "How many backups stay, the newest.") var keep: Int
+        @Option(help: "How many of the newest backups to keep.") var keep: Int
         @OptionGroup var secrets: Secrets
         @OptionGroup var consent: Consent
 
@@ -80,14 +80,14 @@ extension BackUp {
     struct Forget: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "forget",
-            abstract: "Stop the server's warnings about a place that it no longer uses.",
+            abstract: "Stop the warnings about a destination that the server no longer uses.",
             discussion: """
                 It deletes no backup. In a cluster, run it for each node that warns.
 
                 Example:
                   magpie backup forget s3://bucket/chat
                 """)
-        @Argument(help: "The place, as the warning names it.") var place: String
+        @Argument(help: "The destination, as it appears in the warning.") var place: String
         @OptionGroup var access: OperatorAccess.Options
 
         func run() async throws {

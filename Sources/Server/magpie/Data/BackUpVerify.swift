@@ -9,9 +9,9 @@ extension BackUp {
     struct Verify: DestroyingCommand {
         static let configuration = CommandConfiguration(
             commandName: "verify",
-            abstract: "List the backups in a place, and read every byte of them.",
+            abstract: "List the backups at a destination, and verify every byte.",
             discussion: """
-                It needs no server, and ends with 0 when all backups are whole.
+                It needs no server, and exits with 0 if all backups are intact.
 
                 Examples:
                   magpie backup verify /mnt/backup/magpie

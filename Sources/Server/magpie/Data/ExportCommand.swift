@@ -12,8 +12,8 @@ struct ExportCommand: AsyncParsableCommand {
         abstract: "Export messages as JSON lines with their files, in a ZIP archive.",
         discussion: """
             Without --user and --conversation it exports everything. An export is for reading and \
-            for other programs: 'magpie backup' keeps a server safe. The audit log records it. \
-            The archive appears under its name only when it is whole.
+            for other programs; to protect a server's data, use 'magpie backup'. The audit log \
+            records each export. The archive appears under its name only when it is complete.
 
             Examples:
               magpie export --out everything.zip
@@ -27,7 +27,7 @@ struct ExportCommand: AsyncParsableCommand {
     @Option(help: "Only what this user may read.") var user: String?
 
     @Option(
-        help: "Only this one: its id, or its address in the web client.",
+        help: "Only this conversation: its id, or its address in the web client.",
         transform: ConversationID.typed)
     var conversation: ConversationID?
 

@@ -10,12 +10,12 @@ struct Import: DestroyingCommand {
         commandName: "import",
         abstract: "Import chats from WhatsApp, Telegram, Slack, Mattermost or Discord.",
         discussion: """
-            It recognises the program by itself. Each author gets an account, and a link to take \
-            it over; --as gives an author's messages to an account that exists. If only a name \
-            says who an author is, it stops until an option decides. Running it \
+            The format is detected automatically. Each author gets an account, and a link to claim \
+            it; --as gives an author's messages to an existing account. If an author can be \
+            matched only by name, the import stops until you decide with an option. Running it \
             again adds only what is new. An import cannot be undone; --dry-run needs no server, \
-            and says what would come and who could read it. Without --open-public, only the \
-            export's members of a channel can read its history. docs/operate/import.md says how \
+            and shows what would be imported and who could read it. Without --open-public, only a \
+            channel's members in the export can read its history. docs/operate/import.md says how \
             to get each export.
 
             Examples:
@@ -39,25 +39,25 @@ struct Import: DestroyingCommand {
         help: "The time zone of the phone that made a WhatsApp export. (default: this machine's)")
     var timeZone: String?
 
-    @Option(help: "Which comes first in WhatsApp's dates, where the export leaves it open.")
+    @Option(help: "The order of the parts of WhatsApp's dates, if the export is ambiguous.")
     var dateOrder: DateOrder?
 
     @Option(help: "Any word that keeps these authors and groups apart from namesakes elsewhere.")
     var scope: String?
 
-    @Flag(help: "Authors and channels are those that an earlier import had under the same names.")
+    @Flag(help: "Match authors and channels by name with those of an earlier import.")
     var samePeople: Bool = false
 
-    @Flag(help: "Give new authors accounts of their own, also if an account here has their name.")
+    @Flag(help: "Create accounts for new authors, even if an existing account has their name.")
     var newAccounts: Bool = false
 
     @Flag(help: "Let members of WhatsApp and Telegram groups read what was said in their absence.")
     var shareHistory: Bool = false
 
-    @Flag(help: "Make public channels open groups, which all but guests can read from the start.")
+    @Flag(help: "Import public channels as open groups, whose history all but guests can read.")
     var openPublic: Bool = false
 
-    @Flag(help: "List all that is left out, each with its place and its text.") var leftOut = false
+    @Flag(help: "List every skipped item, with its location and text.") var leftOut = false
     @OptionGroup var consent: Consent
     @OptionGroup var access: OperatorAccess.Options
 

@@ -10,15 +10,15 @@ import Platform
 struct Recover: DestroyingCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "Begin a new cluster from a surviving node, when the majority is lost for good.",
+        abstract: "Start a new cluster from a surviving node, if the majority is lost for good.",
         discussion: """
             Stop all nodes first. If a majority can come back, start those instead: that loses \
-            nothing. Of several surviving directories the sound one with the most messages is \
-            taken; compare those on other machines with --dry-run, and recover only one. If it is \
-            interrupted, run it again. If the node lacks files, as after "placement set \
-            --replicas 3", run it with --join on each of the other survivors. After "placement set \
-            --learners off", name all survivors at once: each shard comes from the one that is \
-            furthest in it.
+            nothing. Given several directories, it takes the undamaged one with the most messages. \
+            Compare directories on other machines with --dry-run, and recover only one. If it is \
+            interrupted, run it again. If the node lacks files, as after "placement set --replicas \
+            3", run it with --join on each of the other survivors. After "placement set --learners \
+            off", name all survivors at once: each shard comes from the survivor that has the most \
+            of it.
 
             Examples:
               magpie recover --data /var/lib/magpie --dry-run
@@ -28,7 +28,7 @@ struct Recover: DestroyingCommand {
 
     @Option(help: "The data directory of a surviving node. May be repeated.") var data: [String]
 
-    @Flag(help: "Go on with damaged tables, if there is no sound directory and no backup.")
+    @Flag(help: "Accept damaged tables, if there is no undamaged directory and no backup.")
     var acceptDamage = false
 
     @Flag(help: "Another node was recovered: keep only the files, and bring them to its cluster.")

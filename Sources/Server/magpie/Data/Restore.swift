@@ -11,13 +11,13 @@ import Platform
 struct Restore: DestroyingCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Make a new data directory from a backup.",
+        abstract: "Create a data directory from a backup.",
         discussion: """
             Serve it alone, or as the first node of a cluster of any size: start the other nodes \
-            with empty directories, and they are filled from it. One lost disk of a cluster needs \
-            no restore. What later backups or the old data directory show as erased, closed or \
-            protected stays so. If a part of the backup is damaged, it restores the rest, says \
-            what is lost, and ends with 1. See docs/operate/backups.md.
+            with empty directories, and they are filled from it. A cluster that has lost one disk \
+            needs no restore. Anything that later backups or the old data directory show as \
+            erased, closed or protected stays so. If a part of the backup is damaged, it restores \
+            the rest, says what is lost, and exits with 1. See docs/operate/backups.md.
 
             Examples:
               magpie restore --from /mnt/backup/magpie --data /var/lib/magpie
@@ -36,18 +36,18 @@ struct Restore: DestroyingCommand {
 
     @Option(
         help: """
-            A data directory that the server had before. May be repeated. The one around the \
-            backups, and the new one's path with .old, are found without this.
+            A previous data directory of the server. May be repeated. The directory that contains \
+            the backups, and the new path with .old appended, are found automatically.
             """)
     var oldData: [String] = []
 
-    @Flag(help: "Sign everybody out and end all invitations, as after a break-in.")
+    @Flag(help: "Sign everybody out and revoke all invitations, such as after a break-in.")
     var newKeys = false
 
-    @Flag(help: "Bring back what was erased after this backup, as after a wrong retention.")
+    @Flag(help: "Bring back what was erased since this backup, such as by a wrong retention limit.")
     var withErased = false
 
-    @Flag(help: "Undo later passwords, keys, sign-outs and removals too, as of an intruder.")
+    @Flag(help: "Also undo later passwords, keys, sign-outs and removals, such as an intruder's.")
     var reopen = false
 
     @OptionGroup var secrets: BackUp.Secrets

@@ -14,8 +14,8 @@ struct RollBack: DestroyingCommand {
             The checkpoint is kept for a day. Stop all nodes, run this with the new release for \
             the directories of all nodes, then install the earlier release and start them. One \
             node gives its checkpoint to all; the others keep their files and are filled from it. \
-            What was erased since stays so. If it is interrupted, run it again. It returns to \
-            0.5.0 or later; for an older release, restore a backup.
+            Anything erased since the upgrade stays erased. If it is interrupted, run it again. It \
+            returns to 0.5.0 or later; for an older release, restore a backup.
 
             Examples:
               magpie rollback --data /var/lib/magpie
@@ -26,7 +26,7 @@ struct RollBack: DestroyingCommand {
     @Option(help: "A node's data directory. May be repeated.") var data: [String]
 
     @Option(
-        help: "The node whose checkpoint counts; the same on all machines. (default: the first)")
+        help: "The node whose checkpoint is used; the same on all machines. (default: the first)")
     var source: UInt16?
 
     @Flag(help: "Bring back what was erased since the upgrade, as after a wrong retention.")
