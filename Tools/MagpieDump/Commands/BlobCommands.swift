@@ -35,7 +35,7 @@ struct BlobCommands: ParsableCommand {
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list",
-            abstract: "Prints the hash, size and place of each blob.",
+            abstract: "Prints the hash, size and location of each blob.",
             discussion: Manual.page(
                 "This reads headers only. `blob check` verifies the contents.",
                 examples: "blob list ./data", "blob list ./data/blobs --json"))
@@ -79,8 +79,8 @@ struct BlobCommands: ParsableCommand {
             abstract: "Copies missing and damaged blobs from a backup.",
             discussion: Manual.page(
                 """
-                Stop the node first. The backup may be of any node of the cluster. Files that were \
-                deleted since the backup are removed again when the node starts.
+                Stop the node first. The backup may come from any node of the cluster. Files that \
+                were deleted since the backup are removed again when the node starts.
                 """,
                 examples: "blob restore ./data --from ./backup"))
         @Argument(help: "The data directory.", completion: .file())

@@ -7,9 +7,9 @@ struct IndexCommands: ParsableCommand {
         discussion: Manual.page(
             """
             An index is a directory with a MANIFEST, segments and lists of dead documents; \
-            docs/formats/search-manifest.md, search-segment.md and search-dead.md draw them. It is \
-            made from the messages and can be made anew: a node whose index is deleted while it \
-            is stopped does so by itself.
+            docs/formats/search-manifest.md, search-segment.md and search-dead.md describe them. \
+            It is derived from the messages: if you delete a stopped node's index, the node \
+            rebuilds it.
             """,
             examples: "index check ./data/search", "index manifest ./data/search/1",
             "index terms ./data/search/1/0000000000000007.segment --prefix tea"),
@@ -20,12 +20,13 @@ struct IndexCommands: ParsableCommand {
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check",
-            abstract: "Reads every byte and checks all there is to check.",
+            abstract: "Reads every byte and runs all checks.",
             discussion: Manual.page(
                 """
-                Of an index also that its files are those of the manifest and that no document \
-                lives in two segments. An orphan is what a crash left behind; the node removes it \
-                when it starts. A single segment or list of dead documents can be checked too.
+                For a whole index, it also checks that the files match the manifest and that no \
+                document is live in two segments. An orphan is a file that a crash left behind; \
+                the node removes it when it starts. A single segment or list of dead documents can \
+                be checked too.
                 """,
                 examples: "index check ./data/search", "index check 0000000000000007.segment --json"
             ))
@@ -41,9 +42,9 @@ struct IndexCommands: ParsableCommand {
     struct Manifest: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "manifest",
-            abstract: "Prints what an index consists of.",
+            abstract: "Prints an index's manifest.",
             discussion: Manual.page(
-                "The cursor is how far the messages were read, in hexadecimal digits.",
+                "The cursor, in hexadecimal, shows how far messages have been indexed.",
                 examples: "index manifest ./data/search", "index manifest ./data/search/1 --json"))
         @Argument(help: "Index directories.", completion: .file())
         var paths: [String]
@@ -57,7 +58,7 @@ struct IndexCommands: ParsableCommand {
     struct Props: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "props",
-            abstract: "Prints what segments say of themselves.",
+            abstract: "Prints the properties of segments.",
             discussion: Manual.page(
                 "Counts, times in milliseconds since 1970, and the bytes of each section.",
                 examples: "index props 0000000000000007.segment", "index props ./data/search --json"
@@ -78,22 +79,24 @@ struct IndexCommands: ParsableCommand {
 
         static let configuration = CommandConfiguration(
             commandName: "terms",
-            abstract: "Prints the terms of segments in their order.",
+            abstract: "Prints the terms of segments in order.",
             discussion: Manual.page(
                 """
-                A term is a word as the index has it: docs/formats/search-tokens.md. First come \
-                terms of a zero byte and more, which stand for a flag or a sender. Documents count \
-                dead ones too. This shows words of messages.
+                A term is a word as the index stores it; see docs/formats/search-tokens.md. Terms \
+                that start with a zero byte come first, and stand for a flag or a sender. Document \
+                counts include dead documents. The output reveals words from messages.
                 """,
                 examples: "index terms 0000000000000007.segment --prefix tea",
                 "index terms ./data/search --by frequency --limit 100"))
         @Argument(help: "Segment files or directories.", completion: .file())
         var paths: [String]
-        @Option(help: "Only terms that begin so: text, or 0x and hexadecimal digits.")
+        @Option(help: "Only terms with this prefix: text, or 0x and hexadecimal digits.")
         var prefix = ""
-        @Option(help: "Terms at most, of each path. By frequency: of each segment, 20 by default.")
+        @Option(
+            help: "The maximum number of terms per path; by frequency, per segment (20 by default)."
+        )
         var limit: Int?
-        @Option(help: "The order. By frequency, only words are shown.") var by: Order = .term
+        @Option(help: "The sort order. By frequency, only words are shown.") var by: Order = .term
         @OptionGroup var common: CommonOptions
 
         func validate() throws {
@@ -115,18 +118,18 @@ struct IndexCommands: ParsableCommand {
     struct Postings: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "postings",
-            abstract: "Prints the documents that have TERM, with its positions.",
+            abstract: "Prints the documents that contain TERM, with its positions.",
             discussion: Manual.page(
                 """
-                TERM is a word, which is folded as a search folds it, or 0x and hexadecimal \
-                digits. It may also come before the path. Dead documents are among those printed.
+                TERM is a word, which is folded as in a search, or 0x and hexadecimal digits. It \
+                may also come before the path. The output includes dead documents.
                 """,
                 examples: "index postings 0000000000000007.segment tea",
                 "index postings ./data/search 0xe69db1 --limit 10 --json"))
         @Argument(help: "A segment file or a directory.", completion: .file())
         var path: String
         @Argument(help: "A word, or a term in hexadecimal.") var term: String
-        @Option(help: "Documents at most.") var limit: Int?
+        @Option(help: "The maximum number of documents.") var limit: Int?
         @OptionGroup var common: CommonOptions
 
         func validate() throws {

@@ -6,8 +6,8 @@ struct LogCommands: ParsableCommand {
         commandName: "log", abstract: "The replicated log.",
         discussion: Manual.page(
             """
-            One log has the entries, terms and votes of all groups on a node; \
-            docs/formats/record-log.md and raft-log.md draw it.
+            One log holds the entries, terms and votes of all groups on a node; \
+            docs/formats/record-log.md and raft-log.md describe it.
             """,
             examples: "log verify ./data", "log gaps ./data"),
         subcommands: [Dump.self, Gaps.self, Verify.self])
@@ -34,12 +34,12 @@ struct LogCommands: ParsableCommand {
     struct Gaps: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "gaps",
-            abstract: "Prints which entries of each group the log holds, by term, and which not.",
+            abstract: "Prints each group's entries in the log, by term, and the gaps.",
             discussion: Manual.page(
                 """
-                For each segment also how far its bytes are proved durable. Holes before copies of \
-                a whole tail are normal. Entries that neither the log nor the tables have, as the \
-                manifest of the directory says, are corruption.
+                It also shows how much of each segment is known to be durable. A gap is normal if \
+                a copy of the whole tail follows. Entries that are neither in the log nor, \
+                according to the manifest, in the tables mean corruption.
                 """,
                 examples: "log gaps ./data", "log gaps ./data/log --json"))
         @Argument(help: "Segment files or directories.", completion: .file())
@@ -57,7 +57,7 @@ struct LogCommands: ParsableCommand {
             abstract: "Checks every record and the links between segments.",
             discussion: Manual.page(
                 """
-                A tail that a power cut tore is not corruption; a hole below a durable mark is.
+                A tail torn by a power cut is not corruption; a hole below a durable mark is.
                 """,
                 examples: "log verify ./data"))
         @Argument(help: "Segment files or directories.", completion: .file())

@@ -8,14 +8,14 @@ import Platform
 struct MagpieDump: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "magpie-dump",
-        abstract: "Looks into Magpie's files. Only `db repair` and `blob restore` change any.",
+        abstract: "Inspects Magpie's files. Only `db repair` and `blob restore` change them.",
         discussion: Manual.page(
             """
             `magpie-dump PATH` prints a summary. The node may be running.
 
-            A PATH is a file or a directory; under a directory everything of the kind is taken, \
-            but nothing in backups, before-upgrade and damaged-…, where files are set aside. \
-            `magpie-dump help sst scan` explains one command.
+            A PATH is a file or a directory. In a directory, a command reads all files of its \
+            kind, except those in backups, before-upgrade and damaged-…, where files are set \
+            aside. `magpie-dump help sst scan` explains one command.
             """,
             examples: "./data", "sst check ./data",
             "sst scan ./data/tree/00000000000000ab.sst --limit 20",
@@ -72,13 +72,13 @@ struct MagpieDump: ParsableCommand {
 
 /// What every command takes.
 struct CommonOptions: ParsableArguments {
-    @Flag(help: "One JSON object a line.")
+    @Flag(help: "Print one JSON object per line.")
     var json = false
 
-    @Flag(help: "Keys and values as bytes, secrets included.")
+    @Flag(help: "Print keys and values as bytes, including secrets.")
     var hex = false
 
-    @Flag(help: "Messages, profiles and devices as text, and names beside identifiers.")
+    @Flag(help: "Print messages, profiles and devices as text, and names beside identifiers.")
     var text = false
 
     /// Runs `body` with a report on standard output; ends with status 1 when it found corruption.

@@ -3,11 +3,11 @@ import ArgumentParser
 /// `magpie-dump manifest …`
 struct ManifestCommands: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "manifest", abstract: "The list of tables, as it changed.",
+        commandName: "manifest", abstract: "The list of tables, and its history.",
         discussion: Manual.page(
             """
-            Under a directory the manifest that CURRENT names is taken; any other by its own name. \
-            docs/formats/manifest.md draws it.
+            In a directory, the commands read the manifest that CURRENT names; to read another, \
+            give its path. docs/formats/manifest.md describes the format.
             """,
             examples: "manifest check ./data", "manifest dump ./data/tree/0000000000000001.manifest"
         ),
@@ -30,17 +30,17 @@ struct ManifestCommands: ParsableCommand {
     struct Summarize: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "summarize",
-            abstract: "Prints what was done: cuts, merges, moves, drops, write amplification.",
+            abstract: "Summarizes cuts, merges, moves, drops and write amplification.",
             discussion: Manual.page(
                 """
-                Records have no time, so the edits are added up in runs of a number of them. Write \
-                amplification is of tables alone: bytes of cuts and merges for each byte of cuts. \
-                A manifest starts anew with each start of the node.
+                Records have no timestamps, so edits are totalled in runs of a fixed length. Write \
+                amplification covers only tables: the bytes written by cuts and merges, per byte \
+                written by cuts. A node begins a new manifest each time it starts.
                 """,
                 examples: "manifest summarize ./data", "manifest summarize ./data --every 50"))
         @Argument(help: "Manifest files or directories.", completion: .file())
         var paths: [String]
-        @Option(help: "Edits of a run.") var every = 100
+        @Option(help: "The number of edits in a run.") var every = 100
         @OptionGroup var common: CommonOptions
 
         func validate() throws {
@@ -55,7 +55,7 @@ struct ManifestCommands: ParsableCommand {
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check",
-            abstract: "Checks every record and that they add up to a tree.",
+            abstract: "Checks every record, and that together they form a valid tree.",
             discussion: Manual.page(examples: "manifest check ./data"))
         @Argument(help: "Manifest files or directories.", completion: .file())
         var paths: [String]

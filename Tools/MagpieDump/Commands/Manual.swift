@@ -10,9 +10,9 @@ enum Manual {
         page += "Examples:\n" + examples.map { "  magpie-dump " + $0 }.joined(separator: "\n")
         return page + "\n\n"
             + """
-            With --json each finding is one JSON object on a line; its "\(kindField)" says \
-            what it is.
-            Exit status: 0 clean, 1 corrupt (a line names file and offset), 2 wrong use.
+            With --json, each finding is one JSON object on a line; its "\(kindField)" says what \
+            it is.
+            Exit status: 0 clean, 1 corrupt (a line names file and offset), 2 usage error.
             """
     }
 }

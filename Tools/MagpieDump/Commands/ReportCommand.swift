@@ -8,8 +8,8 @@ struct ReportCommand: ParsableCommand {
             """
             The page needs no network. It shows levels and key ranges, the tree's shape over time, \
             space by store and by conversation or prefix, dead bytes, compression, and the blocks \
-            of each table. It holds no messages, and titles, names and the library's keys only \
-            with --text. The command reads all tables; damage is marked on the page.
+            of each table. It contains no messages; titles, names and the library's keys appear \
+            only with --text. The command reads all tables; damage is marked on the page.
             """,
             examples: "report ./data --out report.html", "report ./data --out report.html --text"))
     @Argument(help: "A data directory.", completion: .directory) var path: String

@@ -5,12 +5,12 @@ import Platform
 struct SummaryCommand: ParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "summary",
-        abstract: "Sums up a data directory or one of its files, with a verdict.",
+        abstract: "Summarizes a data directory or one of its files, with a verdict.",
         discussion: Manual.page(
             """
-            The word `summary` may be left out. A file is read whole. Of a directory it reads only \
-            what a start reads, and a sample of rows to estimate the dead bytes; `db check` reads \
-            the rest.
+            The word `summary` may be left out. A file is read in full. In a directory, it reads \
+            only what a node reads at startup, and a sample of rows to estimate the dead bytes; \
+            `db check` reads the rest.
             """,
             examples: "./data", "./data/tree/00000000000000ab.sst --json"))
     @Argument(help: "Data directories or files.", completion: .file()) var paths: [String]

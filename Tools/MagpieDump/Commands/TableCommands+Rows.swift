@@ -21,8 +21,8 @@ extension TableCommands {
         @Argument(help: "Table files or directories.", completion: .file())
         var paths: [String]
         @Option(help: ArgumentHelp("The first key.", valueName: "key")) var from: String?
-        @Option(help: ArgumentHelp("The key to stop before.", valueName: "key")) var to: String?
-        @Option(help: "Rows at most, of each path.") var limit: Int?
+        @Option(help: ArgumentHelp("Stop before this key.", valueName: "key")) var to: String?
+        @Option(help: "The maximum number of rows per path.") var limit: Int?
         @Flag(help: "Leave out the values.") var keysOnly = false
         @OptionGroup var common: CommonOptions
 
@@ -68,12 +68,12 @@ extension TableCommands {
     struct Space: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "space",
-            abstract: "Prints where the bytes of tables are.",
+            abstract: "Prints what takes up the space in tables.",
             discussion: Manual.page(
                 """
-                Bytes of keys and values are counted. Bytes on disk are the files', shared out \
-                among the groups by their raw bytes; overhead is index, filters, properties and \
-                footer. `db space` also says how much is dead.
+                Bytes of keys and values are counted exactly. Bytes on disk are the file sizes, \
+                divided among the groups in proportion to their raw bytes; overhead is the index, \
+                filters, properties and footer. `db space` also says how much is dead.
                 """,
                 examples: "sst space ./data", "sst space ./data --by conversation --top 10"))
         @Argument(help: "Table files or directories.", completion: .file())
@@ -91,20 +91,20 @@ extension TableCommands {
     struct Recompress: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "recompress",
-            abstract: "Says what a table would take with other blocks.",
+            abstract: "Prints a table's size with other block sizes and encodings.",
             discussion: Manual.page(
                 """
-                Writes each table anew in memory for each block size and encoding, and reads it \
-                back: bytes, ratio to keys and values, blocks that did not shrink by an \
-                eighth (refused), seconds. The files stay as they are.
+                Rewrites each table in memory with each block size and encoding, and reads it \
+                back. It prints the bytes, their ratio to keys and values, the blocks that did not \
+                shrink by an eighth (refused), and the seconds taken. No file is changed.
                 """,
                 examples: "sst recompress 00000000000000ab.sst",
                 "sst recompress ./data --block-sizes 4096,32768 --encodings lz4 --json"))
         @Argument(help: "Table files or directories.", completion: .file())
         var paths: [String]
-        @Option(help: "Block sizes in bytes, with commas.")
+        @Option(help: "Block sizes in bytes, separated by commas.")
         var blockSizes = "4096,8192,16384,32768,65536"
-        @Option(help: "Of raw, lz4 and zstd, with commas.") var encodings = "raw,lz4"
+        @Option(help: "Any of raw, lz4 and zstd, separated by commas.") var encodings = "raw,lz4"
         @OptionGroup var common: CommonOptions
 
         func run() throws {
@@ -116,16 +116,16 @@ extension TableCommands {
 
 /// What the `space` commands take.
 struct SpaceOptions: ParsableArguments {
-    @Option(help: "keyspace, level, conversation, user, or prefix.")
+    @Option(help: "Group by keyspace, level, conversation, user or prefix.")
     var by: SpaceGrouping = .keyspace
 
     @Option(
         help: ArgumentHelp(
-            "The parts of a prefix in a store of the library.",
-            discussion: "A part ends with / or :. Of a key without either, it is a byte."))
+            "The number of parts in a prefix, for a store of the library.",
+            discussion: "A part ends with / or :. In a key with neither, each byte is a part."))
     var depth: Int = 1
 
-    @Option(help: "Lines at most; the others are added up.")
+    @Option(help: "The maximum number of lines; the rest are totalled.")
     var top = 20
 
     func validate() throws {

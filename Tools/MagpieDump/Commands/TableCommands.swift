@@ -6,8 +6,9 @@ struct TableCommands: ParsableCommand {
         commandName: "sst", abstract: "Sorted tables.",
         discussion: Manual.page(
             """
-            A table holds rows of one keyspace in key order; docs/formats/sorted-table.md draws it.
-            Nothing here needs a manifest: a table says enough of itself to be read alone.
+            A table holds rows of one keyspace in key order; docs/formats/sorted-table.md \
+            describes it.
+            Nothing here needs a manifest: a table is self-describing.
             """,
             examples: "sst check ./data", "sst space ./data --by conversation --top 10"),
         subcommands: [
@@ -18,11 +19,11 @@ struct TableCommands: ParsableCommand {
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check",
-            abstract: "Reads every byte and checks all there is to check.",
+            abstract: "Reads every byte and runs all checks.",
             discussion: Manual.page(
                 """
-                Checksums, that blocks tile the file, the order of keys, separators, that filters \
-                know every key, and that the properties are those of the rows.
+                It checks the checksums, key order and separators, and that the blocks cover the \
+                file exactly, the filters contain every key, and the properties match the rows.
                 """,
                 examples: "sst check ./data", "sst check 00000000000000ab.sst --json"))
         @Argument(help: "Table files or directories.", completion: .file())
@@ -37,11 +38,11 @@ struct TableCommands: ParsableCommand {
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "verify",
-            abstract: "Checks block checksums and the digest of the whole file: quick.",
+            abstract: "Quickly checks block checksums and the digest of the whole file.",
             discussion: Manual.page(
                 """
-                Finds damage, not mistakes of a writer: `sst check` looks at rows too. \
-                The digest is compared with the manifest beside the table when that lists it.
+                This finds damage, but not a writer's bugs: `sst check` also examines the rows. If \
+                the manifest beside the table lists it, their digests are compared.
                 """,
                 examples: "sst verify ./data", "sst verify ./data/tree/00000000000000ab.sst"))
         @Argument(help: "Table files or directories.", completion: .file())
@@ -56,9 +57,9 @@ struct TableCommands: ParsableCommand {
     struct Raw: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "raw",
-            abstract: "Prints every block and row with its place and parts.",
+            abstract: "Prints every block and row with its offset and parts.",
             discussion: Manual.page(
-                "The dump that stands beside the golden file, for somebody who writes a reader.",
+                "This is the dump kept beside the golden file, for anyone who writes a reader.",
                 examples: "sst raw 00000000000000ab.sst | less"))
         @Argument(help: "Table files or directories.", completion: .file())
         var paths: [String]
@@ -74,7 +75,7 @@ struct TableCommands: ParsableCommand {
             commandName: "layout",
             abstract: "Prints the map of a table's blocks.",
             discussion: Manual.page(
-                "One line a block: offset, role, bytes, encoding, expanded bytes, rows, bounds.",
+                "One line per block: offset, role, bytes, encoding, expanded bytes, rows, bounds.",
                 examples: "sst layout 00000000000000ab.sst"))
         @Argument(help: "Table files or directories.", completion: .file())
         var paths: [String]
@@ -88,7 +89,7 @@ struct TableCommands: ParsableCommand {
     struct Props: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "props",
-            abstract: "Prints what a table says of its rows.",
+            abstract: "Prints a table's properties.",
             discussion: Manual.page(examples: "sst props ./data --json"))
         @Argument(help: "Table files or directories.", completion: .file())
         var paths: [String]

@@ -8,8 +8,8 @@ struct TraceCommand: ParsableCommand {
         abstract: "Follows one message through log, tables, search index and volumes.",
         discussion: Manual.page(
             """
-            Each place has its file and offset: that of a record in the log or in a volume, or of \
-            a block in a table or in the index. `db export` prints the seq of each message.
+            Each location is a file and an offset: of a record in the log or in a volume, or of a \
+            block in a table or in the index. `db export` prints the seq of each message.
             """,
             examples: "trace 'Hut weekend/2' ./data --text",
             "trace 8a6e0804-2bd0-4672-b79d-d97027f9071a/2 ./data --json"))

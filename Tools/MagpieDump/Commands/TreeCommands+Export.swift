@@ -9,10 +9,10 @@ extension TreeCommands {
             abstract: "Prints conversations, or the live rows of the library, as JSON lines.",
             discussion: Manual.page(
                 """
-                It reads tables and log. Conversations are as `magpie export` has them, and \
-                `blob show` copies a file out. A row has "key" and "value", or "keyHex" and \
+                It reads the tables and the log. Conversations have the format of `magpie export`, \
+                and `blob show` copies a file out. A row has "key" and "value", or "keyHex" and \
                 "valueHex" for bytes that are not UTF-8. A message or row whose last change may \
-                not be committed has "isCommitted":false. Damage is passed over, and named on \
+                not be committed has "isCommitted":false. Damage is skipped, and reported on \
                 standard error.
                 """,
                 examples: "db export ./data --conversation 8a6e0804-2bd0-4672-b79d-d97027f9071a",
@@ -24,10 +24,10 @@ extension TreeCommands {
         @Option(help: "Only what this user may read, by user name.") var user: String?
         @Option(
             help: ArgumentHelp(
-                "Only the library's keys that start so: text, or 0x and hexadecimal digits.",
+                "Only the library's keys with this prefix: text, or 0x and hexadecimal digits.",
                 valueName: "key"))
         var prefix: String?
-        @Flag(help: "Changes nothing: the lines are JSON anyway.") var json = false
+        @Flag(help: "Has no effect: the output is always JSON.") var json = false
 
         func run() throws {
             let report = Report(

@@ -5,30 +5,30 @@ extension TreeCommands {
     struct Repair: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "repair",
-            abstract: "Mends a damaged manifest, damaged tables and a damaged log.",
+            abstract: "Repairs a damaged manifest, tables or log.",
             discussion: Manual.page(
                 """
                 Without --write it only says what is lost, and names the command that repairs it. \
-                It refuses while a node runs. A node of a cluster needs no repair: it rebuilds \
-                itself from its peers.
-                A manifest is made again from its copy, or else from the tables. A damaged table \
-                is made again from the log if that has its rows; otherwise its sound blocks stay. \
-                Of a damaged log, the sound records are applied.
-                Older rows under lost ones, and log entries behind lost ones, are doubtful: they \
+                It refuses to work while the node runs. A node of a cluster needs no repair: it \
+                rebuilds itself from its peers.
+                A manifest is rebuilt from its copy, or else from the tables. A damaged table is \
+                rebuilt from the log if the log has its rows; otherwise its intact blocks are \
+                kept. The intact records of a damaged log are applied.
+                Older versions of lost rows, and log entries after lost ones, are doubtful: they \
                 may hold what was erased. If there are any, you must choose with --doubtful.
-                What is replaced stays in a folder damaged-repair-N.
-                The status is 1 while something is lost or the repair is not written.
+                Replaced files are kept in a folder damaged-repair-N.
+                The exit status is 1 while something is lost or the repair is not written.
                 """,
                 examples: "db repair ./data", "db repair ./data --write",
                 "db repair ./data --from tables --leave-out 00000000000000ab.sst --write"))
         @Argument(help: "A data directory.", completion: .file())
         var path: String
-        @Flag(help: "Do it.") var write = false
-        @Option(help: "auto, manifest, or tables.")
+        @Flag(help: "Write the repair to disk.") var write = false
+        @Option(help: "What to rebuild the manifest from: auto, manifest or tables.")
         var from: RepairInspector.Source = .automatic
-        @Option(help: "A table that is not to be listed; may be given again.")
+        @Option(help: "A table to leave out of the manifest; may be repeated.")
         var leaveOut: [String] = []
-        @Flag(help: "Where positions are lost, make them of what the log says. For a lone node.")
+        @Flag(help: "Infer lost positions from the log. For a node without peers.")
         var positionsFromLog = false
         @Option(help: "keep or drop: what becomes of doubtful rows and log entries.")
         var doubtful: RepairInspector.Doubtful?

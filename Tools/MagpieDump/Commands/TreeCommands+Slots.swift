@@ -10,7 +10,7 @@ extension TreeCommands {
             discussion: Manual.page(examples: "db slots ./data"))
         @Argument(help: "A data directory.", completion: .file())
         var path: String
-        @Flag(help: "One JSON object a line.") var json = false
+        @Flag(help: "Print one JSON object per line.") var json = false
 
         func run() throws {
             let report = Report(isJSON: json, notes: MagpieDump.complain) { _ in }

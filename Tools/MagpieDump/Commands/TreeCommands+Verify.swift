@@ -8,11 +8,11 @@ extension TreeCommands {
             abstract: "Prints digests of the rows, or compares them with another directory's.",
             discussion: Manual.page(
                 """
-                Replicas have other tables, but at the same positions the same rows. Of one \
-                directory, a digest of the rows of every keyspace and range of slots, to compare \
-                by eye with those of another machine. With --against, key by key; a difference at \
-                equal positions is corruption. Rows are those in tables: stop the nodes in good \
-                order, which leaves nothing in their logs alone.
+                Replicas have different tables, but the same rows at the same positions. For one \
+                directory, it prints a digest for each keyspace and range of slots, to compare by \
+                eye with another machine's. With --against, it compares key by key; a difference \
+                at equal positions is corruption. It reads only the rows in tables, so stop the \
+                nodes gracefully: then no row is only in a log.
                 """,
                 examples: "db verify ./data", "db verify ./data --against /mnt/other/data"))
         @Argument(help: "A data directory.", completion: .file())

@@ -5,7 +5,7 @@ struct TreeCommands: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "db", abstract: "A whole data directory.",
         discussion: Manual.page(
-            "All but `db repair` also work beside a running node.",
+            "All commands except `db repair` also work while the node runs.",
             examples: "db check ./data", "db space ./data --by conversation --top 10"),
         subcommands: [
             Check.self, Props.self, Levels.self, Find.self, Space.self, Positions.self,
@@ -15,11 +15,11 @@ struct TreeCommands: ParsableCommand {
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "check",
-            abstract: "Judges a directory as a start does, and then reads every file.",
+            abstract: "Runs a node's startup checks on a directory, and then reads every file.",
             discussion: Manual.page(
                 """
-                It checks manifest, tables, log, search index and volumes, and that the uploads \
-                which messages show are there. The last line is a verdict with what helps.
+                It checks the manifest, tables, log, search index and volumes, and that the \
+                uploads which messages refer to exist. The last line gives a verdict and a remedy.
                 """,
                 examples: "db check ./data"))
         @Argument(help: "Data directories.", completion: .file())
@@ -34,7 +34,7 @@ struct TreeCommands: ParsableCommand {
     struct Props: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "props",
-            abstract: "Prints totals of each keyspace and level, and how far the shards are.",
+            abstract: "Prints totals for each keyspace and level, and each shard's position.",
             discussion: Manual.page(examples: "db props ./data --json"))
         @Argument(help: "Data directories.", completion: .file())
         var paths: [String]
@@ -103,14 +103,14 @@ struct TreeCommands: ParsableCommand {
     struct Space: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "space",
-            abstract: "Prints what takes the bytes, and how many of them are dead.",
+            abstract: "Prints what takes up the space, and how much of it is dead.",
             discussion: Manual.page(
                 """
-                Of the listed tables and the log. Bytes of keys and values are counted, bytes on \
-                disk are the files', shared out by raw bytes. `conversation` counts messages, \
-                heads, members, marks, dedup, media shown and pending work; `user` accounts, \
-                feeds and presence. `prefix` groups a node's keys by keyspace and partition, and \
-                the library's by their start, such as job/.
+                It covers the listed tables and the log. Bytes of keys and values are counted \
+                exactly; bytes on disk are the file sizes, divided in proportion to raw bytes. \
+                `conversation` counts messages, heads, members, marks, dedup, media shown and \
+                pending work; `user` counts accounts, feeds and presence. `prefix` groups a node's \
+                keys by keyspace and partition, and the library's by their start, such as job/.
 
                 Dead bytes are those of deleted, replaced and expired rows, which a merge will \
                 free. By keyspace or level they are estimated from a sample; the other \
@@ -133,11 +133,11 @@ struct TreeCommands: ParsableCommand {
     struct Positions: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "positions",
-            abstract: "Prints how far each directory has every shard, in tables and log.",
+            abstract: "Prints each shard's position in the tables and log of each directory.",
             discussion: Manual.page(
                 """
-                With several directories it says which has most of each shard: what to look at \
-                when a quorum is lost.
+                With several directories, it says which has the most of each shard. Use this when \
+                a quorum is lost.
                 """,
                 examples: "db positions /srv/magpie-1 /srv/magpie-2"))
         @Argument(help: "Data directories.", completion: .file())

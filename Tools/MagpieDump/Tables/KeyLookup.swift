@@ -8,10 +8,10 @@ import SortedTable
 /// Turns the KEY of any command or option into the bytes that the wanted keys start with.
 struct KeyLookup {
     static let help: String = """
-        KEY is an identifier or its first four or more digits (all rows of that user, \
-        conversation or file), @NAME of a user, the title of a group, CONVERSATION/SEQ for one \
-        entry, or hexadecimal bytes. In a store of the library it is the start of a key as \
-        text. What begins with 0x is always bytes.
+        KEY is an identifier or its first four or more digits (all rows of that user, conversation \
+        or file), @NAME of a user, the title of a group, CONVERSATION/SEQ for one entry, or \
+        hexadecimal bytes. In a store of the library it is the start of a key as text. A KEY that \
+        begins with 0x is always bytes.
         """
     private static let candidatesMax: Int = 10
 
