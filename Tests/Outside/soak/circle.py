@@ -129,12 +129,10 @@ class Circle:
         )
 
     def _mark_delivered(self) -> None:
-        """Clients confirm whatever arrives, so marks are as frequent as messages."""
+        """Clients confirm whatever arrives, and do not wait for the answer, which comes late."""
         last = self.messages[-1]
         marks = [{"conversation": last.room, "delivered": last.seq}]
-        self.me, acting = self.random.randrange(len(self.people)), self.me
-        self._ask("mark", marks=marks)
-        self.me = acting
+        self.random.choice(self.tabs).post({"mark": {"marks": marks}})
 
     def _compose(self) -> tuple[str, str]:
         """A new word, and a text that has it. Long texts fill a memtable about once a minute."""
