@@ -1,5 +1,6 @@
-"""Runs three nodes under a steady mix of messages, threads, files, searches, erasures, marks, calls, reconnects
-and backups. Their memory, descriptors and threads must level off, and nothing may be lost.
+"""Runs three nodes under a steady mix of messages, threads, marks, calls, files, searches,
+erasures, reconnects and backups. Their memory, descriptors and threads must level off, and nothing
+may be lost.
 """
 
 import argparse
