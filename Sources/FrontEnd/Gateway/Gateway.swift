@@ -22,6 +22,7 @@ package final class Gateway: Sendable {
     let reception: Reception
     /// It has no elements, and ends with the stop.
     private let serving = AsyncStream.makeStream(of: Never.self)
+    private let isStopped = Atomic(false)
     private let voicePorts = Mutex<VoicePorts?>(nil)
 
     /// A gateway without a node yet; `opening` says in a few words what that waits for. `group`
@@ -137,7 +138,15 @@ package final class Gateway: Sendable {
             try? await server.shutdownGracefully()
         }()
         var failure: (any Error)?
-        do { try await server.run() } catch { failure = error }
+        do {
+            try await server.run()
+            // Hummingbird only logs an error of `accept`, and returns.
+            if !isStopped.load(ordering: .relaxed), !Task.isCancelled {
+                throw ServiceError(.internal, "the port takes no more connections")
+            }
+        } catch {
+            failure = error
+        }
         binding.continuation.finish()
         stop()
         await stopping
@@ -170,7 +179,10 @@ package final class Gateway: Sendable {
     }
 
     /// Begins the graceful stop; `run` returns when it is over.
-    package func stop() { serving.continuation.finish() }
+    package func stop() {
+        isStopped.store(true, ordering: .relaxed)
+        serving.continuation.finish()
+    }
 
     /// What the WebSockets did since the start, over all event loops.
     package var figures: GatewayFigures {
