@@ -1,6 +1,7 @@
 """A server that speaks TLS itself."""
 
 import json
+import socket
 import subprocess
 from pathlib import Path
 
@@ -11,7 +12,7 @@ from people import Person, Site, chat
 from proxies import Certificate
 from raw import exchange, split
 from relays import Relay, Upstream
-from servers import Server
+from servers import Server, listens, wait_until
 
 
 @pytest.fixture
@@ -34,6 +35,18 @@ def test_plain_requests_are_sent_on(secure: Server) -> None:
     status, fields, _ = split(exchange(secure.port, request))
     assert status in (301, 302, 307, 308)
     assert fields["location"] == f"https://localhost:{secure.port}/x?y"
+
+
+def test_a_stop_ends_a_connection_that_has_said_nothing(secure: Server, certificate) -> None:
+    """If it began its handshake afterwards, it could stay for ever, and the server with it."""
+    with socket.create_connection(("127.0.0.1", secure.port), 20) as early:
+        # Connections are accepted in their order.
+        assert Site(f"https://localhost:{secure.port}", certificate.trust).call("GET", "/healthz")
+        secure.process.terminate()
+        wait_until(lambda: not listens(secure.port), "the port closes")
+        with pytest.raises(OSError):
+            certificate.trust.wrap_socket(early, server_hostname="localhost").close()
+    assert secure.process.wait(20) == 0
 
 
 @pytest.mark.slow
