@@ -95,10 +95,14 @@ struct OperatorAccess: Sendable {
 
         /// The token of the file or directory that the command was told.
         private func givenToken() throws -> String? {
+            guard let path = tokenPath else { return nil }
             // A node that waits for its cluster has no token yet, and a container may have no data.
-            guard let path = tokenPath,
-                tokenFile != nil || FileManager.default.fileExists(atPath: path)
-            else { return nil }
+            if tokenFile == nil, let directory,
+                let names = try? FileManager.default.contentsOfDirectory(atPath: directory),
+                !names.contains(RunningServer.tokenFile)
+            {
+                return nil
+            }
             let text: String
             do { text = try TextFile.read(path) } catch { throw CommandFailure(error.description) }
             guard let token = RunningServer.token(in: text) else {

@@ -24,6 +24,7 @@ def test_a_ready_server_is_healthy(server: Server) -> None:
 def test_a_url_needs_no_token(server: Server, own_folder: Path) -> None:
     """The image names a data directory, also in a container that only asks another."""
     assert health("--url", server.url, "--data", own_folder) == (0, "ready\n")
+    assert "no such file" in health("--url", server.url, "--data", own_folder / "typo")[1]
 
 
 def test_tls_needs_no_option(serve: Serve, certificate: Certificate) -> None:
