@@ -6,6 +6,7 @@ It runs in a thread of its own, so it also serves while a test waits. Its hooks 
 import asyncio
 import json
 import re
+import subprocess
 import threading
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
@@ -15,7 +16,7 @@ from typing import Any, TypeVar
 import aiohttp
 from aiohttp import web
 from people import Site
-from servers import free_port
+from servers import ROOT, free_port
 
 Json = dict[str, Any]
 Result = TypeVar("Result")
@@ -41,7 +42,7 @@ class Request:
 
 @dataclass(frozen=True)
 class Cut:
-    """A change to a served script. The pattern must match once."""
+    """A change to a script, without its comments and spaces. The pattern must match once."""
 
     path: str
     pattern: str
@@ -73,7 +74,7 @@ class GoBetween:
         self.intercept: Callable[[Request], Json | None] = _pass
         self.tamper: Callable[[Request | None, Json], None] = _pass
         self._url, self._has_workers = url, workers
-        self._scripts = _cut_scripts(Site(url), cuts)
+        self._scripts = _cut_scripts(cuts)
         self._sockets: set[web.WebSocketResponse] = set()
         self._faults: list[Exception] = []
         self._loop = asyncio.new_event_loop()
@@ -194,10 +195,17 @@ class GoBetween:
         return browser
 
 
-def _cut_scripts(site: Site, cuts: tuple[Cut, ...]) -> dict[str, str]:
+def _with_names(path: str) -> str:
+    """A script as the build makes it, except that its private names stay."""
+    source = (ROOT / "Sources/Clients/WebClient/Web" / path).read_bytes()
+    command = ["esbuild", "--minify-whitespace", "--charset=utf8"]
+    return subprocess.check_output(command, input=source).decode()
+
+
+def _cut_scripts(cuts: tuple[Cut, ...]) -> dict[str, str]:
     scripts: dict[str, str] = {}
     for cut in cuts:
-        code = scripts.get(cut.path) or site.call("GET", f"/{cut.path}").body.decode()
+        code = scripts.get(cut.path) or _with_names(cut.path)
         scripts[cut.path], count = re.subn(cut.pattern, cut.replacement, code)
         assert count == 1, f"{cut.pattern} stands {count} times in {cut.path}"
     return scripts
