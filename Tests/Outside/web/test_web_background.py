@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from urllib.parse import quote
 
 import pytest
 from conftest import StartNodes
@@ -186,7 +187,11 @@ def test_nothing_plain_leaves_for_an_encrypted_conversation(site: Site, browser:
         assert bob.retell(pair.secret, first, "Quinces") == "sent"
 
         asked = phone.close_and_sync()
-        assert {request.split()[0] for request in asked} == {"GET", "PUT"}
+        # The reaction is a PUT in an envelope.
+        [envelope] = [request for request in asked if not request.startswith(("GET", "PUT"))]
+        reaction = f"PUT /{pair.secret}/entries/{first}/reactions/{quote('👍')}\n"
+        assert envelope == f"POST {site.url}/v1/conversations/- {reaction}"
+        assert not [word for word in ("Medlar", "Zinnia", "Dahlia") if word in "".join(asked)]
         assert bob.entry(pair.secret, first)["message"]["reactions"][0]["emoji"] == "👍"
         assert "Sloe" not in phone.stored(*COPIED)
         with phone.offline():
