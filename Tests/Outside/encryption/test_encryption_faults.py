@@ -50,7 +50,7 @@ class Device:
     @property
     def is_busy(self) -> bool:
         """Whether that still runs, or the outbox is sending."""
-        return bool(self.core.run("globalThis.isBusy || store.outbox.flushing.size"))
+        return bool(self.core.run("globalThis.isBusy || store.outbox.draining.size"))
 
     def drain(self, room: str) -> list[str]:
         """Agrees to all until the outbox is done. Discards and returns the refused texts."""

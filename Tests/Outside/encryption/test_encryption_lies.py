@@ -150,7 +150,7 @@ class Scene:
         write(self.page, text)
         expect(self.page.locator("#text")).to_have_value("")
         self.core.until(
-            """!store.outbox.flushing.size && store.outbox.of(c).every(
+            """!store.outbox.draining.size && store.outbox.of(c).every(
                 (item) => item.error || item.triedAt !== undefined && (
                     e.questionsOf(c).length || e.stateOf(c) === "undone"))""",
             self.room,

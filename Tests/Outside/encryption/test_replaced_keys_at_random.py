@@ -29,7 +29,7 @@ pytestmark = pytest.mark.slow
 UNLESS_REFUSED = "Promise.resolve(%s).catch((error) => error.code ?? Promise.reject(error))"
 LOOK = UNLESS_REFUSED % "(e.steps.doubt(c), e.review(c))"
 AGREE = UNLESS_REFUSED % "Promise.all(e.questionsOf(c).map((one) => e.approve(c, one)))"
-RESTS = "!store.outbox.flushing.size"
+RESTS = "!store.outbox.draining.size"
 ENTERED = "#list[aria-busy=false], #auth-submit"
 
 

@@ -102,7 +102,7 @@ def test_a_first_message_waits_while_the_own_keys_cannot_be_looked_up(
     page.fill("#text", "A secret")
     with page.expect_response("**/v1/me/identities"):
         page.click("#send")
-    wait_until(lambda: page.evaluate("!store.outbox.flushing.size"), "the try ends")
+    wait_until(lambda: page.evaluate("!store.outbox.draining.size"), "the try ends")
     assert entries(ann, room) == []
     page.context.unroute("**/v1/me/identities")
     answer(page, "Enter your recovery phrase", "Unlock")

@@ -22,7 +22,7 @@ export const isOvertaken = ({ editedAtMs, fields }, message) =>
 // may follow. If so, `next` must not find that item again.
 export class Sender {
   items = new Map(); // id → item, the oldest first
-  #draining = new Set(); // The items of these conversations are being sent.
+  draining = new Set(); // The items of these conversations are being sent.
 
   setItems(items) {
     this.items = new Map(items.sort((a, b) => a.order - b.order).map((item) => [item.id, item]));
@@ -41,10 +41,10 @@ export class Sender {
   }
 
   async drain(conversation) {
-    if (this.#draining.has(conversation)) return;
-    this.#draining.add(conversation);
+    if (this.draining.has(conversation)) return;
+    this.draining.add(conversation);
     let item = this.next(conversation);
     while (item && (await this.attempt(item))) item = this.next(conversation);
-    this.#draining.delete(conversation);
+    this.draining.delete(conversation);
   }
 }
