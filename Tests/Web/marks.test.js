@@ -178,3 +178,22 @@ test("unfollowing does not overtake a reply that waits", async () => {
 test("a reply undoes an unfollowing that waits", async () => {
   assert.deepEqual(await arriving("unfollow", "reply"), ["reply", "follow"]);
 });
+
+test("of the marks that wait, only a thread's own following overrules the server's", async () => {
+  const { server, c, marks } = await withFiveUnread();
+  const threads = [1, 2, 3].map((root) => ({ root, replies: 1, lastSeq: 5 }));
+  let following = false;
+  server.intercept = (url, { method }) => {
+    if (method === "PATCH") return [503, {}];
+    if (/threads$/.test(url)) return [200, { threads: threads.map((t) => ({ ...t, following })) }];
+  };
+  await c.threads.fetch("threads", {});
+  marks.change(c, { root: 1, following: false });
+  marks.readThread(c, 2, 5);
+  following = true;
+  await c.threads.fetch("threads", {});
+  assert.deepEqual(
+    threads.map(({ root }) => c.threads.follows(root)),
+    [false, true, true],
+  );
+});

@@ -338,7 +338,8 @@ export class Threads {
       summary.unread = Math.min(summary.unread, old.unread);
       summary.unreadMentions = Math.min(summary.unreadMentions, old.unreadMentions);
     }
-    if (old && this.#store.marks.isAhead(c)) summary.following = old.following;
+    if (old && this.#store.marks.waiting.following(c, summary.root) !== undefined)
+      summary.following = old.following;
     this.exist ||= summary.replies > 0;
     this.#put(summary);
     // A reply that also stands in the conversation is read in either place.

@@ -55,6 +55,13 @@ export class Waiting {
     return [...this.#records.values()].some(({ change }) => change.conversation === c.id);
   }
 
+  // Whether the user is to follow a thread, or undefined if no such change waits.
+  following(c, root) {
+    return [...this.#records.values()].find(
+      ({ change }) => change.conversation === c.id && change.root === root && "following" in change,
+    )?.change.following;
+  }
+
   // It replaces an earlier change of the same thing.
   add(change) {
     const { epoch, shelf } = this.#store;
@@ -69,10 +76,7 @@ export class Waiting {
 
   // The user replies in a thread, which undoes an unfollowing that still waits.
   yieldToReply(c, root) {
-    const isUndone = ({ change }) =>
-      change.conversation === c.id && change.root === root && change.following === false;
-    if ([...this.#records.values()].some(isUndone))
-      this.#store.marks.change(c, { root, following: true });
+    if (this.following(c, root) === false) this.#store.marks.change(c, { root, following: true });
   }
 
   // Takes over what other tabs and earlier pages have left, and answers those changes.
