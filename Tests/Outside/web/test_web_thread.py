@@ -238,7 +238,8 @@ def test_whoever_writes_in_a_thread_hears_of_the_answer(
         expect(page).to_have_title("(1) Magpie")
         expect(row(page, "Team").get_by_label("1 new reply in threads")).to_be_visible()
         expect(line(page, lunch.root).get_by_label("1 unread")).to_be_visible()
-        wait_until(lambda: laptop.notified() == [["Team", "Ben: pod 7"]], "the notification")
+        told = [["Team › Soup?", "Ben: pod 7"]]
+        wait_until(lambda: laptop.notified() == told, "the notification")
         screens.look(page, "line")
 
         # Reading the conversation reads no thread.
@@ -247,7 +248,7 @@ def test_whoever_writes_in_a_thread_hears_of_the_answer(
         reload(page)
         is_listed(page)
         expect(page).to_have_title("(1) Magpie")
-        assert laptop.notifications() == [["Team", "Ben: pod 7"]]
+        assert laptop.notifications() == told
         page.click("#inbox")
         expect(texts(page, ".unread")).to_have_text(["pod 7"])
         screens.look(page, "inbox")
