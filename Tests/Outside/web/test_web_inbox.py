@@ -25,6 +25,9 @@ from week import STORED, Device, Record
 
 pytestmark = pytest.mark.slow
 
+# A page asks once for new reactions, a while after it has connected.
+FOR_THE_DOT = "v1/inbox?limit=1&unread=true"
+
 
 @pytest.fixture
 def team(site: Site) -> Team:
@@ -131,6 +134,8 @@ def test_changes_in_a_busy_group_cost_no_request_each(team: Team, tabs: Tabs) ->
     team.chatter(20)
     expect(row(page, "Team").get_by_label("214 unread")).to_be_visible()
     asked = page.evaluate("asked")
+    if FOR_THE_DOT in asked:
+        asked.remove(FOR_THE_DOT)
     assert [one for one in asked if "pull" not in one] == [
         f"{team.path[1:]}/mentions?limit=200&unread=true&after={team.question}"
     ]
@@ -479,8 +484,7 @@ def test_the_keyboard_walks_through_30_mentions_among_20000_messages(
     order = [text for room in labels for text in absence.meant[room]]
     expect(texts(page, ".unread")).to_have_text(order)
     asked = [one for one in page.evaluate("asked") if re.search("inbox|mentions|threads", one)]
-    for_the_dot = "v1/inbox?limit=1&unread=true"
-    assert [one for one in asked if one != for_the_dot] == ["v1/inbox?limit=40"]
+    assert [one for one in asked if one != FOR_THE_DOT] == ["v1/inbox?limit=40"]
     focused = page.locator(".inbox a:focus p")
     expect(focused).to_have_text(order[0])
     screens.look(page, "week")
