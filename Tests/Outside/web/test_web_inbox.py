@@ -115,8 +115,10 @@ def test_the_count_is_the_servers_after_random_changes(team: Team, tabs: Tabs) -
         change()
         view = team.ada.get(team.path)
         wanted = [int(view.get(key, 0)) for key in ("head", "read", "unreadMentions")]
+        # The server stops counting at 100. A tab may know of more, and shows "99+" for both.
+        counts = "[c.head, c.read, Math.min(c.calls, 100)]"
         for core in (first, second):
-            core.until("String([c.head, c.read, c.calls]) === String(x)", team.room, wanted)
+            core.until(f"String({counts}) === String(x)", team.room, wanted)
 
 
 def test_changes_in_a_busy_group_cost_no_request_each(team: Team, tabs: Tabs) -> None:
