@@ -27,6 +27,8 @@ NOTE_ASKING = """(() => {
     return plainly(url, init);
   };
 })()"""
+# A page asks once for new reactions, a while after it has connected.
+FOR_THE_DOT = "v1/inbox?limit=1&unread=true"
 
 
 def send_all(author: Person, frames: list[Fields]) -> list[int]:

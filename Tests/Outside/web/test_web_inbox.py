@@ -20,13 +20,10 @@ from push_service import PushService
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, has_its_files, is_listed, press, reload, row, sees
-from teams import NOTE_ASKING, Fields, Team, frame, mark_read, send_all, texts
+from teams import FOR_THE_DOT, NOTE_ASKING, Fields, Team, frame, mark_read, send_all, texts
 from week import STORED, Device, Record
 
 pytestmark = pytest.mark.slow
-
-# A page asks once for new reactions, a while after it has connected.
-FOR_THE_DOT = "v1/inbox?limit=1&unread=true"
 
 
 @pytest.fixture

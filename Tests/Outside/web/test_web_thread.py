@@ -20,7 +20,7 @@ from rooms import Member
 from screens import Screens
 from servers import wait_until
 from tabs import NO_SERVER, Tabs, confirm, has_its_files, is_listed, press, reload, row, sees
-from teams import NOTE_ASKING, mark_read, texts
+from teams import FOR_THE_DOT, NOTE_ASKING, mark_read, texts
 from thread_panel import Lunch, bodies, follow_link, in_panel, line, say
 from week import STORED, Device, Record
 
@@ -378,7 +378,7 @@ def test_a_thread_of_10000_replies_costs_what_is_on_the_screen(lunch: Lunch, tab
     expect(in_panel(page, "Reply 9999.")).to_be_in_viewport()
     # Until the page comes, the panel shows the replies that the device has.
     expect(bodies(page)).to_have_count(41)
-    assert len(page.evaluate("asked")) == 1
+    assert len([one for one in page.evaluate("asked") if one != FOR_THE_DOT]) == 1
 
     def has_scrolled_to(text: str, top: int) -> bool:
         page.locator("#details .log").evaluate("(log, top) => log.scrollTo(0, top)", top)
