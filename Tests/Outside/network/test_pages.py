@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from conftest import Keep
 from people import PASSWORD, Person, Site
-from playwright.sync_api import Browser, Page, Request, expect
+from playwright.sync_api import Browser, Page, Request, Route, expect
 from proxies import Certificate, Nginx
 from proxy_blocks import start_proxy
 from servers import Server, free_port
@@ -37,6 +37,18 @@ def sign_up(page: Page, name: str) -> Request:
 def new_name(site: Site) -> str:
     """A name that nobody has."""
     return Person(site).name + "x"
+
+
+def know_invitation(page: Page, code: str) -> None:
+    """Lets the server know a code, for which the page asks in an envelope."""
+
+    def handle(route: Route) -> None:
+        if route.request.post_data == f"GET /{code}\n":
+            route.fulfill(json={"code": code})
+        else:
+            route.fallback()
+
+    page.route("**/v1/invites/-", handle)
 
 
 def answer(page: Page, path: str, status: int, body: object) -> None:
@@ -82,7 +94,7 @@ def test_page_below_a_path(
 def test_an_invitation_opens_the_form(site: Site, page: Page) -> None:
     """The code leaves the address bar, survives a reload, and goes with the new account."""
     answer(page, "/v1/registration", 200, {"open": False})
-    answer(page, "/v1/invites/k7fq-2m9x", 200, {"code": "k7fq-2m9x"})
+    know_invitation(page, "k7fq-2m9x")
     page.goto(f"{site.url}/#invite=k7fq-2m9x).")
     expect(page.locator("[name=displayName]")).to_be_visible()
     assert page.url == f"{site.url}/"
@@ -102,7 +114,7 @@ def test_closed_registration_is_not_offered(site: Site, page: Page) -> None:
     expect(page.locator("#auth-switch")).to_be_hidden()
     sentence = "This invitation was used already."
     answer(page, "/v1/accounts", 403, {"code": "permission_denied", "detail": sentence})
-    answer(page, "/v1/invites/old", 200, {"code": "old"})
+    know_invitation(page, "old")
     page.goto(f"{site.url}/#invite=old")
     expect(page.locator("#auth-submit")).to_have_text("Make account")
     sign_up(page, "somebody")
