@@ -561,8 +561,11 @@ def test_the_offer_comes_once_and_on_an_iphone_only_from_the_home_screen(
 
         def offers() -> int:
             is_listed(page)
+            # Without keys, each visit changes the worker twice, and a load at that moment can hang.
+            await_worker(page, "/worker.js")
             open_settings(page)  # By now the page knows that the server encrypts.
             sees(page, "Set up encryption")
+            await_worker(page, "/decrypting-worker.js")
             close_dialogs(page)
             return page.get_by_text("Set up encryption?").count()
 
