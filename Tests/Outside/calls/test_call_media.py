@@ -25,6 +25,10 @@ IS_ON_NEW_PATH = """call.stats().then(([report]) => {
 })"""
 # The page of somebody who does not want to go: it keeps its connections, whatever the server says.
 STAY = "void (call.end = call.mesh.drop = () => {})"
+# The roster forgets a farewell after ten seconds.
+NOTE_FAREWELL = """call.roster.addEventListener("change", () => {
+  globalThis.hasFarewell ||= call.roster.wordsIn(call.conversation).some(({ hasLeft }) => hasLeft);
+})"""
 
 
 @pytest.fixture(scope="module")
@@ -127,18 +131,45 @@ def test_sound_camera_and_screen_arrive(
         assert page.evaluate("connections.length") == 1
 
 
+def occupy_worker(page: Page) -> None:
+    """Keeps the tab's service worker from passing requests on for the next seconds."""
+    [worker] = page.context.service_workers
+    worker.evaluate(
+        "void setTimeout(() => { for (const end = Date.now() + 4000; Date.now() < end; ); })"
+    )
+
+
 @pytest.mark.slow
 def test_closing_the_page_hangs_up(site: Site, tabs: Tabs) -> None:
-    """The others are told, and the last but one also writes the end."""
+    """The others are told, and the last one in a group writes the end."""
     meeting = Meeting(tabs, [site] * 3, "direct")
     first = meeting.pages[0]
+    ask(first, NOTE_FAREWELL)
+    occupy_worker(meeting.pages[2])
     meeting.pages[2].goto("about:blank")
-    has_left = "call.roster.wordsIn(call.conversation).some(({ hasLeft }) => hasLeft)"
-    wait_until(lambda: ask(first, has_left), "the farewell")
+    wait_until(lambda: first.evaluate("globalThis.hasFarewell"), "the farewell")
     assert list(received(first)) == [meeting.people[1].id]
-    ask(first, STAY)
     meeting.pages[1].goto("about:blank")
+    await_state(first, "ended")
     wait_until(lambda: bool(end_of(meeting.people[0], meeting.room)), "the end of the call")
+
+
+@pytest.mark.slow
+def test_a_closing_page_writes_the_end_of_a_direct_call(site: Site, tabs: Tabs) -> None:
+    """It does not leave that to the other page, which may be closing too."""
+    ada, ben = Member(site), Member(site)
+    room = ada.direct(ben)
+    ben.say(room, "Call me")
+    ada.await_listed(room)
+    caller, callee = sign_in(tabs, ada), sign_in(tabs, ben)
+    row(caller, ben.name).click()
+    ring(caller)
+    press(callee, "Accept")
+    await_media(callee, ada)
+    await_state(callee, "connected")
+    ask(caller, STAY)
+    callee.goto("about:blank")
+    wait_until(lambda: bool(end_of(ada, room)), "the end of the call")
 
 
 @pytest.mark.slow

@@ -78,7 +78,17 @@ async function dropOldFiles() {
   await clients.claim();
 }
 
-addEventListener("install", (event) => event.waitUntil(keepFiles()));
+// Chromium loses a request that still waits for the worker when its page closes, despite
+// `keepalive`. Nobody would repeat the last words of a call, so they go past the worker.
+const LAST_WORDS = {
+  condition: { urlPattern: "*://*:*/*/entries/*/call/*" },
+  source: "network",
+};
+
+addEventListener("install", (event) => {
+  event.addRoutes?.(LAST_WORDS).catch(markExpected).catch(ignoreExpected);
+  event.waitUntil(keepFiles());
+});
 addEventListener("activate", (event) => event.waitUntil(dropOldFiles()));
 addEventListener("fetch", (event) => {
   const { request } = event;
