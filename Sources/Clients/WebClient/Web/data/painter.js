@@ -1,7 +1,7 @@
 // A worker that makes the looks of pictures for look.js, one after the other. Scaling a photo would
 // freeze the page.
 
-const THUMBNAIL_BYTES = 16_000; // ten of them and the page stay below 500 kB
+const THUMBNAIL_BYTES = 19_000; // ten of them and the page stay below 500 kB
 const TRIES = [
   [880, 0.7],
   [880, 0.45],
