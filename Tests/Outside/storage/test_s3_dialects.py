@@ -166,4 +166,4 @@ def test_profiles_are_not_mixed(backups: Backups, s3: S3Service, before: str) ->
     own = backups.credentials.read_text()
     other = "aws_access_key_id = a\naws_secret_access_key = b\naws_session_token = c\n"
     backups.credentials.write_text(f"{before}[default]\n{own}\n[other]\n{other}")
-    backups.make(s3.address())
+    assert "keep one" in backups.make(s3.address(), status=1)
