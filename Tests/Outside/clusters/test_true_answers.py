@@ -114,8 +114,8 @@ def test_lost_votes_are_named_with_the_remedy(outage):
         node.start()
     votes = f"Its votes on the nodes {lost[0].number}, {lost[1].number} are lost"
     wait_until(lambda: votes in asked.admin("status").stdout, "status names the votes", 90)
-    for command in ("status", "server", "plan"):
-        said = " ".join(admin(asked, command).split())
+    for command, status in (("status", 1), ("server", 0), ("plan", 0)):
+        said = " ".join(admin(asked, command, status=status).split())
         assert votes in said and "magpie recover" in said, said
     plan = asked.plan()
     assert not plan["survives"]
