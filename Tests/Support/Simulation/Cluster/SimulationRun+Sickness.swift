@@ -109,10 +109,10 @@ extension SimulationRun {
             sick.machine?.stallDisk(until: world.clock.monotonicNanoseconds() + 600_000_000_000)
             return world.members.filter { $0 !== sick }
         case .brokenLink:
-            world.network.cut(from: sick.number, to: other.number)
-            world.network.cut(from: other.number, to: sick.number)
+            world.network.cut(from: sick.number, to: other.number, isTimely: true)
+            world.network.cut(from: other.number, to: sick.number, isTimely: true)
             return world.members
-        case .oneWayLink: world.network.cut(from: sick.number, to: other.number)
+        case .oneWayLink: world.network.cut(from: sick.number, to: other.number, isTimely: true)
         case .slowLink:
             world.network.slow(from: sick.number, to: other.number, nanoseconds: 2_000_000_000)
         }

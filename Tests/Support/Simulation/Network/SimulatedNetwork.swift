@@ -150,17 +150,18 @@ package final class SimulatedNetwork: Sendable {
         state.withLock { $0.profile = profile }
     }
 
-    /// Cuts one direction of a pair.
-    package func cut(from sender: NodeNumber, to receiver: NodeNumber) {
+    /// Cuts one direction of a pair. Its channel may outlive that for any time, unless `isTimely`
+    /// makes the profile's timeout a limit, as it is for a real channel.
+    package func cut(from sender: NodeNumber, to receiver: NodeNumber, isTimely: Bool = false) {
         let (from, to) = (place(of: sender), place(of: receiver))
         let link = index(from, to)
         let timeout: (UInt64, UInt64)? = state.withLock { state in
             if state.links[link].isCut { return nil }
             state.links[link].isCut = true
             state.links[link].cutCount += 1
-            let wait = LaneDelay.exponential(
-                mean: state.profile.timeoutNanoseconds, &state.generator)
-            return (wait, state.links[link].cutCount)
+            let usual = state.profile.timeoutNanoseconds
+            let wait = LaneDelay.exponential(mean: usual, &state.generator)
+            return (isTimely ? min(wait, usual) : wait, state.links[link].cutCount)
         }
         guard let (wait, count) = timeout else { return }
         trace.note(.cut, UInt64(sender), UInt64(receiver))
