@@ -108,7 +108,9 @@ swift_in() {
     # Tests and programs share one build: optimized, with all assertions.
     [ "${TESTABLE:-}" != true ] || flags+=(--traits Testable)
     # SwiftPM plans anew for half a minute when a variable differs, so those of the scripts stay out.
-    env -u _ -u OLDPWD -u SHLVL -u SECONDS_BEFORE SWIFT_EXEC="$toolchain/bin/swiftc" CC="$toolchain/bin/clang" \
+    # With SWIFTNIO_STRICT, a test that uses an event loop after its shutdown crashes.
+    env -u _ -u OLDPWD -u SHLVL -u SECONDS_BEFORE SWIFTNIO_STRICT=1 \
+        SWIFT_EXEC="$toolchain/bin/swiftc" CC="$toolchain/bin/clang" \
         swift "$2" "${flags[@]}" "${@:3}"
 }
 
