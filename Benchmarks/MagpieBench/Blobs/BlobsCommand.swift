@@ -23,7 +23,7 @@ struct BlobsCommand: ParsableCommand {
         commandName: "blobs",
         abstract: "Measure downloads beside nginx, and durable uploads beside SeaweedFS.",
         discussion: """
-            Starts the servers on this machine, and moves files of 64 KB and 4 MB over \
+            Starts the servers on this machine, and moves files of 64 KiB and 4 MiB over \
             HTTP/1.1, plain and with TLS. The servers take turns, round by round. Downloads come \
             from the page cache, and every upload is synced before its answer. Prints a table in \
             Markdown.
