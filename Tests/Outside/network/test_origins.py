@@ -92,6 +92,12 @@ def test_other_sites_get_no_permission(serve: Serve) -> None:
             assert answer.headers["Vary"] == "Origin"
 
 
+def test_the_own_page_and_its_worker_share_cached_scripts(site: Site) -> None:
+    """The page names its origin for a script, and the worker does not."""
+    own = {"Origin": site.url, "Sec-Fetch-Site": "same-origin"}
+    assert site.call("GET", "/worker.js", headers=own).headers["Vary"] == "Accept-Encoding"
+
+
 def test_the_policy_names_the_origins_and_no_wildcard(serve: Serve) -> None:
     """It leaves out what its grammar cannot say."""
     odd = ["null", "app://phone", "http://[::1]:3000", "https://a.example.org;script-src"]

@@ -24,10 +24,16 @@ struct CrossOrigin {
     /// Chromium remembers a preflight for two hours at most.
     private static let preflightSeconds = "7200"
 
-    /// Nil for a request without an origin. `field` gives all of the request's fields of a name.
+    private static let fetchSite: HTTPField.Name? = .init("Sec-Fetch-Site")
+
+    /// Nil for a request without an origin, or from the server's own page. That page names its
+    /// origin for scripts, and with `Vary` its service worker could not take them from the cache.
+    /// `field` gives all of the request's fields of a name.
     init?(isOptions: Bool, field: (HTTPField.Name) -> [String], accepted: () -> Origins) {
         let origins = field(.origin)
-        guard let origin = origins.first else { return nil }
+        guard let origin = origins.first, Self.fetchSite.map(field) != ["same-origin"] else {
+            return nil
+        }
         var fields = [HTTPField(name: .vary, value: "Origin")]
         let isAccepted = origins.count == 1 && accepted().contains(origin)
         isPreflight = isAccepted && isOptions && !field(.accessControlRequestMethod).isEmpty
