@@ -57,6 +57,7 @@ struct ListQuestion: RowQuestion, PortableRecord {
     var user: UserID
     var cursor: ListPlace?
     var count: Int
+    /// It asks for the conversations that the user has left.
     var haveLeft: Bool
 
     func answer(in queries: ChatQueries<some RowView>) throws -> [ListPlace] {
@@ -79,6 +80,7 @@ struct CompanyQuestion: RowQuestion, PortableRecord {
 
     var user: UserID
     var others: Set<UserID>
+    /// Only those count who have taken part in a direct conversation or a small group.
     var areContacts: Bool
     var unlisted: [ConversationID] = []
     /// Where most of the others are expected. This and the next save reads, and are not sent.

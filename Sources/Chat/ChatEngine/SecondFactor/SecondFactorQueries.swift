@@ -38,7 +38,8 @@ package struct SecondFactorQueries<View: RowView>: FeatureQueries {
         .init(stored: try view.row(.meta, ShardTable.secondFactorRequired.key()) ?? 0)
     }
 
-    /// Whether an account may do nothing but set up a second factor.
+    /// Whether an account may do nothing but set up a second factor. The rows decide this, and not
+    /// a restricted kind of token, so older tokens are covered too.
     package func isMissing(for user: UserID) throws -> Bool {
         try isRequired(of: user) && !SecondFactorRow.read(view, user).isOn
     }

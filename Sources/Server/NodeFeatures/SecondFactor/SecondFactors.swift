@@ -37,6 +37,8 @@ package struct SecondFactors: Feature {
         try requirePassword(of: call.user, queries)
         var view = try queries.secondFactor.state(of: call.user)
         if !view.isOn {
+            // The secret is random, because one derived from the cluster's key would end with it.
+            // The client sends it back, so an unfinished setup stores nothing that must expire.
             view.secret = OneTimeCode.text(ofSecret: random.bytes(OneTimeCode.secretBytes))
         }
         return .answer(view)

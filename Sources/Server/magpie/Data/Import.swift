@@ -54,7 +54,11 @@ struct Import: DestroyingCommand {
     @Flag(help: "Let members of WhatsApp and Telegram groups read what was said in their absence.")
     var shareHistory: Bool = false
 
-    @Flag(help: "Import public channels as open groups, whose history all but guests can read.")
+    @Flag(
+        help: """
+            Import public channels as open groups, whose history all but guests and restricted \
+            accounts can read.
+            """)
     var openPublic: Bool = false
 
     @Flag(help: "List every skipped item, with its location and text.") var leftOut = false
