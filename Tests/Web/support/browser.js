@@ -48,6 +48,13 @@ const globals = {
 };
 for (const [name, value] of Object.entries(globals))
   Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });
+// Debian 12 has Node.js 18, which lacks these.
+Array.prototype.toReversed ??= function () {
+  return [...this].reverse();
+};
+Array.prototype.toSorted ??= function (compare) {
+  return [...this].sort(compare);
+};
 
 // Imports a module of the client. It must be loaded after the globals and the words.
 export const load = (path) => import(new URL(path, WEB));
