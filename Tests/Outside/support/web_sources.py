@@ -8,7 +8,8 @@ from typing import Any
 from servers import ROOT
 
 WEB = ROOT / "Sources" / "Clients" / "WebClient" / "Web"
-FOLDERS = ("", "more", "encryption", "calls")  # of words/; the first screen loads only the first
+# The folders of words/. The first screen loads only the first.
+FOLDERS = ("", "more", "encryption", "calls", "server")
 
 
 def words(language: str, folders: Iterable[str] = FOLDERS) -> dict[str, Any]:

@@ -19,6 +19,9 @@ const VERSION =
 const CACHE = `${SCOPE} ${VERSION}`;
 // Every page needs encryption/screens/load.js, which loads the others.
 const OF_ENCRYPTION = /encryption(?!\/screens\/load)/;
+// These serve new accounts, and the setup of a second factor.
+const OF_SETTING_UP =
+  /^(?:empty\.css|people\/(?:empty|first|invited|name|provider|factor\/(?:demand|page|setup))\.js)/;
 const PUSHED_MAX = 1000;
 const DECLARATIVE_MS = 1500;
 
@@ -44,12 +47,13 @@ async function fetchFile(name) {
 
 // Most devices never need encryption, the operators' pages or another language than the browser's,
 // and the emoji are large. Those files are half of all, so they are kept only once they have been
-// used. The browser itself keeps the worker's scripts and the icon of an installed page.
+// used. The browser itself keeps the worker's scripts and the icons of an installed page.
 function isOptional(name) {
   const language = name.match(/^words\/(?:more\/|calls\/)?(\w+)\.json/)?.[1];
   if (language) return !["en", ...navigator.languages].some((tag) => tag.startsWith(language));
-  if (/^(?:emoji\/.*json|server\/(?!waiting)|programs\/|icon-512)|worker\.js/.test(name))
+  if (/^(?:emoji\/.*json|(?:words\/)?server\/(?!waiting)|programs\/|icon-)|worker\.js/.test(name))
     return true;
+  if (OF_SETTING_UP.test(name)) return true;
   return !self.decryptedBody && OF_ENCRYPTION.test(name);
 }
 

@@ -3,7 +3,7 @@ import { actionList, avatar, field, rows, switchRow } from "../parts/controls.js
 import { ask, copy, warn } from "../parts/dialog.js";
 import { el, refill } from "../parts/dom.js";
 import { showPage } from "../parts/pages.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 import { invitationList, invite } from "../people/invitations.js";
 import { pictureChoice } from "../people/picture.js";
 import { inOrder, memberRow, showMembers } from "./members.js";
@@ -74,7 +74,11 @@ export function groupSections(store, c, made) {
           {
             icon: "plug",
             label: t("webhooks"),
-            run: async () => (await import("../programs/webhooks.js")).showWebhooks(store, c),
+            run: async () =>
+              (await withWords(() => import("../programs/webhooks.js"), "server")).showWebhooks(
+                store,
+                c,
+              ),
           },
         ],
         "group",

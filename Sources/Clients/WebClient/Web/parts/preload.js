@@ -19,4 +19,4 @@ for (const href of Object.keys(self.FILES))
   if (href.endsWith(".js") && !href.endsWith("worker.js"))
     document.head.append(el("link", { rel: "modulepreload", href }));
 startPainter();
-withWords(loadEmoji, "encryption", "calls").catch(ignoreExpected);
+withWords(loadEmoji, "encryption", "calls", "server").catch(ignoreExpected);

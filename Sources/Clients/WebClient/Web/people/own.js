@@ -4,7 +4,7 @@ import { prefer, preferences } from "../data/preferences.js";
 import { personHead, pick } from "../parts/controls.js";
 import { $, el, hasKeyboard } from "../parts/dom.js";
 import { below, LINE, showMenu } from "../parts/menu.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 import { reportsBadge } from "../server/waiting.js";
 import { pauseAction, statusAction } from "./availability/own.js";
 
@@ -59,7 +59,8 @@ export function placesOf(commands) {
       icon: "server",
       label: t("server"),
       note: reportsBadge(store),
-      run: async () => (await import("../server/server.js")).showServer(store),
+      run: async () =>
+        (await withWords(() => import("../server/server.js"), "server")).showServer(store),
     },
   ];
 }
