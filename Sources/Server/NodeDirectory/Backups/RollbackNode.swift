@@ -44,7 +44,8 @@ final class RollbackNode {
             } else {
                 throw StartFailure(
                     "\(directory) has no checkpoint: one is taken at the first start of a new "
-                        + "release, and kept for a day. Restore a backup instead")
+                        + "release, and kept for a day. Restore a backup instead. If only this "
+                        + "node has none because it joined after the upgrade, leave it stopped")
             }
             self.takenMs = takenMs ?? 0
             superblock = try Superblock.read(home + "/SUPERBLOCK", files)
