@@ -131,7 +131,7 @@ report_progress() {
 # one, SwiftPM also compiles the programs of other packages, protobuf's compiler among them.
 build() {
     if [ ! -d .build/"$1" ]; then
-        say "The first $1 build takes several minutes (see README.md) and about 2 GB in .build. Later ones are quicker."
+        say "The first $1 build is long (see README.md), and takes about 2 GB in .build. Later ones are quicker."
         need_disk 3
     fi
     report_progress &
