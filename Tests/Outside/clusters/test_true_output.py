@@ -77,6 +77,15 @@ def survivor(zones):
     return first
 
 
+def test_status_says_ready_from_the_moment_when_it_succeeds(start_nodes):
+    node = start_nodes().all[0]
+    node.kill()
+    node.start()
+    answers = []
+    wait_until(lambda: answers.append(node.admin("status")) or not answers[-1].returncode, "status")
+    assert ", ready, " in answers[-1].stdout.splitlines()[0]
+
+
 def test_status_does_not_say_that_a_node_without_majority_is_starting(survivor):
     await_states(survivor, {1: "cut off"})
     said = survivor.admin("status").stdout

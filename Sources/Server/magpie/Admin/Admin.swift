@@ -123,8 +123,8 @@ struct Admin: AsyncParsableCommand {
 
 extension ServerStatus: ShownAnswer {
     var lines: [String] {
-        // A node that has just been started knows of no shard yet.
-        let state = shards.isEmpty ? "starting" : ready ? "ready" : "not ready"
+        // A node that has just been started reports no shard yet, although it may serve already.
+        let state = ready ? "ready" : shards.isEmpty ? "starting" : "not ready"
         let first = "node \(clusterNode), version \(version), \(state), \(sockets) sockets"
         if shards.isEmpty { return [first] }
         let lack = media.lack.map { ["this node \($0)"] } ?? []
