@@ -105,6 +105,7 @@ def say(person: Person, room: str, word: str, content: bytes | None = None) -> t
     return answer.json()["seq"], media[0]["blob"] if media else ""
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("members_invite")
 def test_canaries(sites: list[Site]) -> None:
     """None of them hears a word that is not for them, whatever they ask."""

@@ -209,6 +209,7 @@ def test_who_leaves_is_signed_out(club: Club, reason: str) -> None:
     assert sign_in(club.sites, leaves).id == phone.id
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", ["/token", "/userinfo"])
 def test_a_failed_check_is_repeated(club: Club, path: str) -> None:
     """It holds up no other, and keeps the token that it was given before it failed."""

@@ -155,6 +155,7 @@ def test_after_a_kill_at_the_question_only_what_is_announced_goes(node: Node, co
     assert scene.lost() == gone
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kill", Kill, ids=lambda kill: kill.name.lower())
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_second_run_finishes_after_a_kill_halfway(node: Node, command: str, kill: Kill) -> None:
@@ -201,6 +202,7 @@ def test_a_script_hears_of_exempt_conversations(node: Node) -> None:
     assert "message" in scene.lost()
 
 
+@pytest.mark.slow
 def test_a_deletion_is_finished_after_a_kill(start_nodes: StartNodes) -> None:
     """The command and the server die while messages are erased."""
     [node] = start_nodes(1).all
@@ -217,6 +219,7 @@ def test_a_deletion_is_finished_after_a_kill(start_nodes: StartNodes) -> None:
     assert texts(scene.ada, scene.room) == ["kind words"]
 
 
+@pytest.mark.slow
 def test_damage_costs_nothing_that_is_sound(start_nodes: StartNodes, own_folder: Path) -> None:
     """What cannot be counted or read is refused with the reason, and half an export is not kept."""
     [node] = start_nodes(1).all

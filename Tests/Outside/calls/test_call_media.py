@@ -71,6 +71,7 @@ class Meeting:
         return {peer.get("way") for page in self.pages for peer in received(page).values()}
 
 
+@pytest.mark.slow
 def test_two_people_ring_answer_hear_each_other_and_hang_up(site: Site, tabs: Tabs) -> None:
     """By the buttons, and through the relay. The callee has no connection before the answer."""
     ada, ben = Member(site), Member(site)

@@ -105,6 +105,7 @@ def test_four_commands_make_three_nodes_of_a_busy_server(network):
         chat.check(machine.site)
 
 
+@pytest.mark.slow
 def test_a_second_node_gets_no_vote_so_an_abandoned_join_stops_nothing(joiners):
     first = joiners.server()
     chat = Chat(first.site)
@@ -154,6 +155,7 @@ def test_the_first_node_can_be_lost_and_replaced_and_stays_out(joiners):
     assert first.site.call("GET", "/readyz").status == 503
 
 
+@pytest.mark.slow
 def test_a_removed_node_neither_connects_nor_lets_another_in(joiners):
     first, _, _, fourth = joiners.grow(joiners.server(), 4)
     command, _ = invite(fourth)
@@ -206,6 +208,7 @@ def ask(peer, machine, question):
         return json.loads(line.makefile("rb").read())
 
 
+@pytest.mark.slow
 def test_bad_joins_get_a_remedy_and_change_nothing(joiners):
     first = joiners.server()
     used, used_name = invite(first, "--peer", first.peer)
@@ -270,6 +273,7 @@ def test_bad_joins_get_a_remedy_and_change_nothing(joiners):
     assert f"refused: join with the node invitation {used_name}" in log
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("left", ["keys", "magpie.yaml", "ROSTER", "everything"])
 def test_a_join_that_was_killed_is_run_again(joiners, left):
     first = joiners.server()
@@ -304,6 +308,7 @@ def test_two_machines_join_at_once_and_take_the_servers_rules_over(joiners):
         assert re.search(r"origins +https://example.org ", shown)
 
 
+@pytest.mark.slow
 def test_a_machine_joins_a_cluster_that_was_set_up_by_hand(joiners, zones):
     nodes = [zones.enlist(number) for number in (1, 2, 3)]
     tls = zones.folder / "tls"
@@ -345,6 +350,7 @@ def test_a_cluster_without_tls_invites_nobody(zones):
     assert "has no TLS" in magpie("admin", "invite-node", "--data", first.data, status=1)
 
 
+@pytest.mark.slow
 def test_joined_nodes_move_all_at_once(joiners):
     nodes = joiners.grow(joiners.server())
     chat = Chat(nodes[0].site)
@@ -370,6 +376,7 @@ def test_joined_nodes_move_all_at_once(joiners):
     chat.check(nodes[0].site)
 
 
+@pytest.mark.slow
 def test_the_second_of_two_nodes_is_recovered_and_grows_again(joiners):
     first, second = joiners.grow(joiners.server(), 2)
     chat = Chat(first.site)
@@ -398,6 +405,7 @@ def test_the_second_of_two_nodes_is_recovered_and_grows_again(joiners):
     chat.check(third.site)
 
 
+@pytest.mark.slow
 def test_a_recovered_node_waits_beside_its_old_cluster_and_takes_survivors_back(joiners):
     first, second, third = joiners.grow(joiners.server())
     chat = Chat(first.site)
@@ -445,6 +453,7 @@ def test_a_spread_cluster_counts_on_a_new_node_only_once_it_runs(joiners):
     chat.check(fourth.site)
 
 
+@pytest.mark.slow
 def test_one_joined_node_moves(joiners):
     first, second, third = joiners.grow(joiners.server())
     third.stop()

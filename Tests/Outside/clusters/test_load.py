@@ -35,6 +35,7 @@ def test_hot_names_the_conversation_of_a_skewed_load(serve: Serve) -> None:
     assert top not in metrics
 
 
+@pytest.mark.slow
 def test_an_operators_account_sees_load_but_no_conversation(serve: Serve, tabs: Tabs) -> None:
     """Only the operator's token shows where people talk."""
     server = serve()

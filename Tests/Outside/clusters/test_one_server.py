@@ -22,6 +22,7 @@ def voters(node):
     return {tuple(sorted(shard["voters"])) for shard in node.ask("shards")}
 
 
+@pytest.mark.slow
 def test_the_strictest_rules_hold_on_all_nodes_and_differences_are_named(joiners):
     first, second, third = joiners.grow(joiners.server())
     assert "differs" not in admin(second, "status")
@@ -87,6 +88,7 @@ def shard_leader(node):
     return node.site.call("GET", "/status").json()["shards"][1].get("leader")
 
 
+@pytest.mark.slow
 def test_newcomers_get_no_vote_while_a_voter_has_not_heard_of_them(joiners):
     first, second, third = joiners.grow(joiners.server())
     chat = Chat(first.site)
@@ -197,6 +199,7 @@ def test_a_url_that_the_operator_has_given_outlasts_a_restart(joiners):
     assert first.ask("nodes")[0]["url"] == "http://proxy.example.org"
 
 
+@pytest.mark.slow
 def test_a_server_moves_by_a_join_and_a_removal(joiners):
     first = joiners.server()
     chat = Chat(first.site)

@@ -134,6 +134,7 @@ def message(text: str) -> dict[str, str]:
     return {"cid": str(uuid.uuid4()), "text": text}
 
 
+@pytest.mark.slow
 def test_a_replaced_machine_holds_nothing_and_nobody_is_signed_out(joiners, own_folder):
     first, second, third = joiners.grow(joiners.server())
     chat = Chat(first.site)
@@ -164,6 +165,7 @@ def test_a_node_of_a_hand_made_cluster_loses_the_token_too(zones):
     send(chat, first)
 
 
+@pytest.mark.slow
 def test_a_new_key_shuts_a_copy_out(joiners, pushes, own_folder):
     nodes = first, second, third = joiners.grow(joiners.server(pushHosts=["127.0.0.1"]))
     chat = Chat(first.site)
@@ -196,6 +198,7 @@ def test_a_new_key_shuts_a_copy_out(joiners, pushes, own_folder):
     loot.assert_no_peer(joiners, chat, first)
 
 
+@pytest.mark.slow
 def test_a_node_that_missed_a_new_key_is_named_and_follows(joiners):
     first, second, third = joiners.grow(joiners.server())
     chat, before = Chat(first.site), fingerprint(third)

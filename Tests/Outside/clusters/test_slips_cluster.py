@@ -104,6 +104,7 @@ def test_setup_keeps_the_sound_copy_of_emptied_settings(machine: Machine) -> Non
     assert copy.read_text() == sound
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "step", [1, 2, 3, 4, "before the stop", "before the start", "after the start"]
 )
@@ -280,6 +281,7 @@ def test_removing_a_node_keeps_the_only_sound_copy(start_nodes: StartNodes) -> N
     assert content in chat.check(first.site).values()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kill", [Kill.COMMAND_BEFORE_ANSWER, Kill.SERVER_BEFORE_ANSWER])
 def test_a_node_is_removed_after_a_kill(start_nodes: StartNodes, kill: Kill) -> None:
     """The first run dies before its request, the second after it. The third says how it stands."""
@@ -329,6 +331,7 @@ def test_a_replaced_node_is_filled_from_the_sound_copy(start_nodes: StartNodes) 
     assert second.holds(content) and digest(third.data) == before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kill", [Kill.COMMAND_BEFORE_ANSWER, Kill.SERVER_BEFORE_ANSWER])
 def test_a_node_is_replaced_after_a_kill(start_nodes: StartNodes, kill: Kill) -> None:
     """The first run dies before its request, the second after it. Only the old addresses go."""

@@ -15,6 +15,7 @@ REPLACE_KEYS_AFTER = """void (e.steps[x] = async (conversation) => {
 })"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("signed", ["message", "record"])
 def test_only_the_listed_identity_signs(site: Site, tabs: Tabs, signed: str) -> None:
     """Otherwise nobody could read the message, or the server would refuse the record."""

@@ -30,6 +30,7 @@ def let_time_pass(nodes: Nodes, condition: Callable[[], bool], what: str) -> Non
     wait_until(look, what, 120)
 
 
+@pytest.mark.slow
 def test_a_wiped_node_serves_at_once_and_is_filled(start_nodes: StartNodes) -> None:
     """At the set rate, with progress; afterwards it needs no other node for its files."""
     nodes = start_nodes(mediaRate=2)

@@ -66,6 +66,7 @@ def test_a_word_is_not_taken_for_a_location(
     assert send(site, original).read_bytes() == original.read_bytes()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("tag", "ending"), LARGE)
 def test_large_metadata_hides_no_location(
     site: Site, own_folder: Path, tag: str, ending: str

@@ -338,6 +338,7 @@ def test_a_busy_service_is_tried_again_and_a_refusal_is_final(
     assert pushes.origin in pusher.log and "/push/" not in pusher.log
 
 
+@pytest.mark.slow
 def test_a_dead_service_holds_up_nobody_else(serve: Serve, pushes: PushService) -> None:
     site = serve(*LOOPBACK, "--rate-limits", "off").sites[0]
     ann, bob, eve = (Member(site) for _ in range(3))
@@ -451,6 +452,7 @@ def await_rest(site: Site) -> None:
     wait_until(rests, "the node is idle")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_graceful", [False, True], ids=["kill -9", "SIGTERM"])
 def test_a_restart_goes_on_from_the_cursor(
     start_nodes: StartNodes, pushes: PushService, is_graceful: bool

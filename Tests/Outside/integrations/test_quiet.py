@@ -103,6 +103,7 @@ def next_night(hours: int) -> tuple[datetime, datetime]:
             return ends
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("hours", [9, 8, 10], ids=["ordinary", "spring", "autumn"])
 def test_a_night_is_quiet_but_for_a_named_person(start_nodes: StartNodes, hours: int) -> None:
     evening, morning = next_night(hours)
@@ -124,6 +125,7 @@ def test_a_night_is_quiet_but_for_a_named_person(start_nodes: StartNodes, hours:
         assert int(house.ada.get(f"/v1/conversations/{house.work}")["unread"]) == 8
 
 
+@pytest.mark.slow
 def test_a_pause_ends_by_itself_and_spares_a_named_conversation(start_nodes: StartNodes) -> None:
     noon = next_night(9)[1] + timedelta(hours=5)
     with PushService() as pushes:

@@ -7,6 +7,7 @@ from conftest import Serve
 from people import Person, Site
 
 
+@pytest.mark.slow
 def test_refused_frames_are_counted(serve: Serve) -> None:
     """A socket that sends too fast is told when to go on, and shows in the metrics."""
     server = serve()

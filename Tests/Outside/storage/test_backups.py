@@ -233,6 +233,7 @@ def go_on(process: subprocess.Popen[str]) -> None:
     finish(process)
 
 
+@pytest.mark.slow
 def test_a_backup_outlasts_merges_and_crashes(start_nodes: StartNodes, own_folder: Path) -> None:
     """Of the node, in either stage, and of the command itself."""
     [node] = start_nodes(1, backups="off").all

@@ -118,6 +118,7 @@ def test_who_was_removed_reads_nothing_later(move: Move, own_folder: Path, write
         assert move.roles().keys() == {"Mira", "Zoe"} and "owner" in move.roles().values()
 
 
+@pytest.mark.slow
 @each(*ALL)
 def test_a_later_export_removes_first(move: Move, own_folder: Path, write: Writer) -> None:
     """Also the owner, who has no new message. The earlier export does not bring him back."""

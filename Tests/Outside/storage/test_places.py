@@ -114,6 +114,7 @@ def test_what_root_writes_belongs_to_the_owner_of_the_place(
         chat.write(node.site, b"new")
 
 
+@pytest.mark.slow
 def test_backups_by_hand_push_no_day_out(start_nodes: StartNodes, own_folder: Path) -> None:
     """They follow the server's setting, and name what they delete."""
     nodes, place = start_nodes(1, backups="off", backupsKept=8), own_folder / "place"
@@ -305,6 +306,7 @@ def test_a_damaged_block_costs_only_its_rows(start_nodes: StartNodes, own_folder
     assert b"A file" in found.values() and 0 < len(chat.sent) - len(found) < 10
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
 def test_an_interrupted_backup_to_s3_can_be_run_again(
     start_nodes: StartNodes, s3: S3Service, own_folder: Path, number: int
@@ -372,6 +374,7 @@ def test_a_backup_renews_its_lock_while_it_only_reads(
     assert max(s3.lock_minutes) < 10 and sum(s3.lock_minutes) > 30, s3.lock_minutes
 
 
+@pytest.mark.slow
 def test_a_bucket_that_keeps_versions_is_warned_of(
     running: Running, s3: S3Service, own_folder: Path
 ) -> None:

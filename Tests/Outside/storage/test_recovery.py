@@ -94,6 +94,7 @@ def test_the_drill(start_nodes: StartNodes, own_folder: Path) -> None:
     chat.check(third.site)
 
 
+@pytest.mark.slow
 def test_a_cluster_is_recovered_from_one_node(start_nodes: StartNodes) -> None:
     """Only on request. Empty nodes join it, and one of the old cluster does not."""
     nodes = start_nodes(backups="off")

@@ -32,6 +32,7 @@ from rooms import Caller, Member
 from servers import Server, wait_until
 
 
+@pytest.mark.slow
 def test_a_node_restored_beside_its_cluster_serves_nobody(
     start_nodes: StartNodes, own_folder: Path
 ) -> None:

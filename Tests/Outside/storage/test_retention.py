@@ -122,6 +122,7 @@ def test_the_operator_sets_a_default_a_maximum_and_exemptions(start_nodes: Start
     await_empty(ada, exempt)
 
 
+@pytest.mark.slow
 def test_a_clock_that_leaps_years_erases_nothing(start_nodes: StartNodes) -> None:
     """Neither what is kept for 30 days, nor what waits for a member who has not read it."""
     nodes = start_nodes(1, backups="off")

@@ -177,6 +177,7 @@ def test_a_cleaner_deletes_log_and_tables_of_a_running_node(one: Lived, end: str
     fresh.check(node.site)
 
 
+@pytest.mark.slow
 def test_a_node_without_its_directory_refuses_messages(one: Lived, own_folder: Path) -> None:
     node, chat = one.reset(), one.chat
     assert starts(node)
@@ -269,6 +270,7 @@ def leave_together(node: Node, *members: Member) -> None:
     wait_until(lambda: batches() - before, "the last seen times are in the log")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_logged", [False, True], ids=["refused", "already in the log"])
 def test_a_damaged_last_seen_time_stops_no_server(start_nodes: StartNodes, is_logged: bool) -> None:
     """One command carries the times of several people, and only Ben's is damaged."""

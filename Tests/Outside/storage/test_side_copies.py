@@ -122,6 +122,7 @@ def damage_lists(regret: Regret) -> Path:
     return table
 
 
+@pytest.mark.slow
 def test_a_node_that_was_off_purges_at_its_start(start_nodes: StartNodes) -> None:
     """The six hours do not begin again, even after a crash with the erasure only in the log."""
     regret = Regret(nodes := start_nodes(1, backups="off"))
@@ -134,6 +135,7 @@ def test_a_node_that_was_off_purges_at_its_start(start_nodes: StartNodes) -> Non
     wait_until(lambda: not regret.traces(), "the node purges", 60)
 
 
+@pytest.mark.slow
 def test_what_a_rebuild_sets_aside_ends(start_nodes: StartNodes) -> None:
     """Three days after the node is whole again."""
     regret = Regret(start_nodes(3, backups="off", shards=1))
@@ -173,6 +175,7 @@ def test_the_checkpoint_and_unfinished_work_end(start_nodes: StartNodes) -> None
     regret.await_end("before-upgrade", days=1)
 
 
+@pytest.mark.slow
 def test_what_may_be_the_only_copy_is_asked_about(start_nodes: StartNodes) -> None:
     """So is a folder of an earlier release, or of an earlier line of history, at any age."""
     regret = Regret(nodes := start_nodes(1, backups="off"))
@@ -261,6 +264,7 @@ def move(regret: Regret, place: object, meanwhile: Callable[[], object] = lambda
     regret.purge()
 
 
+@pytest.mark.slow
 def test_a_former_place_ends_with_newer_backups(start_nodes: StartNodes, own_folder: Path) -> None:
     """Its backups count towards `backupsKept`."""
     regret = Regret(nodes := start_nodes(1, backupHour=far_hour(), backupsKept=2))

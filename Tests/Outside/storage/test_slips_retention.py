@@ -177,6 +177,7 @@ def test_an_open_page_keeps_its_order_through_an_import(
 # ---- the operator's commands ----
 
 
+@pytest.mark.slow
 def test_keep_undoes_a_wrong_limit_also_after_a_kill(start_nodes: StartNodes) -> None:
     """The command counts first. A second slip within the delay does not carry out the first."""
     nodes = start_nodes(1, backups="off", shards=1)

@@ -13,6 +13,7 @@ IS_NOTIFYING = """performance.getEntriesByType("resource")
   .some(({ name }) => name.endsWith("/notification.js"))"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("are_blocks_late", [False, True])
 def test_a_blocked_person_causes_no_notification(
     serve: Serve, browser: Browser, are_blocks_late: bool

@@ -94,6 +94,7 @@ def test_notes_to_oneself(site: Site, tabs: Tabs, way: str) -> None:
     expect(page.locator(".msg time svg, .msg .read, #list .count, #chat .here")).to_have_count(0)
 
 
+@pytest.mark.slow
 def test_newcomers_read_an_open_history(site: Site, tabs: Tabs) -> None:
     """An owner opens it, all members see that, and who joins later reads from there on."""
     ada, ben, eve = Person(site), Person(site), Person(site)
@@ -122,6 +123,7 @@ def test_newcomers_read_an_open_history(site: Site, tabs: Tabs) -> None:
         expect(page.locator(".event").last).to_contain_text("closed the history")
 
 
+@pytest.mark.slow
 def test_who_came_back_reads_across_the_hole(site: Site, tabs: Tabs) -> None:
     """What was said while they were away is not there; what lies before it is."""
     ada, ben = Person(site), Person(site)
@@ -203,6 +205,7 @@ def test_who_answers_is_shown_online(site: Site, tabs: Tabs) -> None:
         expect(page.locator("#open-state")).to_have_text("here now")
 
 
+@pytest.mark.slow
 def test_left_groups_can_be_read(site: Site, tabs: Tabs) -> None:
     """They are listed on request, at the end, and nothing can be written there."""
     ada, ben = Person(site), Person(site)
@@ -395,6 +398,7 @@ def test_a_crash_in_mid_sentence_loses_and_doubles_nothing(
         assert texts == [*words, "into the dark", "half a sentence"]
 
 
+@pytest.mark.slow
 def test_signing_out_ends_the_session_of_one_tab(site: Site, tabs: Tabs) -> None:
     """Somebody else who is signed in in another tab of the browser goes on."""
     ada, ben = Member(site), Member(site)

@@ -168,6 +168,7 @@ def test_the_page_leaves_a_frozen_node(start_nodes: StartNodes, tabs: Tabs, seco
     assert visit.survive(visit.home, is_killed=False, size=9 << 20) < seconds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_plain", [False, True], ids=["service worker", "plain http"])
 def test_the_page_does_without_the_node_that_served_it(
     start_nodes: StartNodes, tabs: Tabs, is_plain: bool, screenshots: Path
@@ -222,6 +223,7 @@ def test_the_page_does_without_the_node_that_served_it(
     expect(row(page, "Garden")).to_be_visible()
 
 
+@pytest.mark.slow
 def test_a_page_that_cannot_move_names_the_other_addresses(
     start_nodes: StartNodes, tabs: Tabs, screenshots: Path
 ) -> None:
