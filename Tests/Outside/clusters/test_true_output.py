@@ -78,7 +78,7 @@ def survivor(zones):
 
 
 def test_status_says_ready_from_the_moment_when_it_succeeds(start_nodes):
-    node = start_nodes().all[0]
+    node = start_nodes(1).all[0]
     node.kill()
     node.start()
     answers = []
