@@ -19,9 +19,9 @@ const VERSION =
 const CACHE = `${SCOPE} ${VERSION}`;
 // Every page needs encryption/screens/load.js, which loads the others.
 const OF_ENCRYPTION = /encryption(?!\/screens\/load)/;
-// These serve new accounts, and the setup of a second factor.
-const OF_SETTING_UP =
-  /^(?:empty\.css|people\/(?:empty|first|invited|name|provider|factor\/(?:demand|page|setup))\.js)/;
+// These serve new accounts, and the settings of a second factor. The demand for a second factor is
+// not among them, because nobody can chat past it.
+const OF_SETTING_UP = /^(?:empty\.css|people\/(?:empty|first|invited|name|provider|factor\/page))/;
 const PUSHED_MAX = 1000;
 const DECLARATIVE_MS = 1500;
 
