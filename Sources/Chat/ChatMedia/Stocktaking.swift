@@ -225,8 +225,12 @@ final class Stocktaking: @unchecked Sendable {
     /// A volume that went missing before the start shows in nothing else.
     private func tell(missingCount: Int) {
         guard !exchange(&hasCompared, with: true), missingCount > 0 else { return }
+        let remedy =
+            site.cluster.isAlone
+            ? site.remedy
+            : "That is normal if they were uploaded while it was down. Other nodes will send them"
         site.hooks.notice(
-            "\(site.blobs.directory) lacks \(missingCount) of this node's files. \(site.remedy)")
+            "\(site.blobs.directory) lacks \(missingCount) of this node's files. \(remedy)")
     }
 
     private func drop(_ hash: BlobHash) {
