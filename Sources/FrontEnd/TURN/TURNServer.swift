@@ -254,6 +254,9 @@ package final class TURNServer {
         if let known = allocations[client], known.answer.transaction == request.transaction {
             return known.isConfirmed ? .answer(known.grant) : .nothing
         }
+        // A client that vanished leaves an allocation, and its port may go to somebody else. The
+        // nonce proves who has the port now. After error 437, not every client would try another.
+        if case .udp = client, signer.account != nil { remove(client) }
         guard allocations[client] == nil, let account = signer.account else {
             throw .allocationMismatch
         }

@@ -109,6 +109,20 @@ extension TURNCaller {
         #expect(ann.request(refresh) == 401)
     }
 
+    @Test("A UDP port that passes to somebody else loses its old allocation")
+    func reusedPort() {
+        let (ann, bob) = (member("room/ann"), member("room/bob"))
+        let heir = TURNCaller("other/cy", ann.client, of: server)
+        heir.password = "guess"
+        #expect(heir.allocate() == 401 && bob.reaches(ann))
+        heir.password = "secret"
+        #expect(heir.allocate() == 0 && !bob.reaches(ann))
+        #expect(server.usernames.sorted() == ["other/cy", "room/bob"])
+        let connected = member("room/dan", isStream: true)
+        connected.username = "other/cy"
+        #expect(connected.allocate() == 437)
+    }
+
     @Test("A nonce holds only for its address, and not for long")
     func nonces() {
         let ann = member("room/ann")

@@ -197,6 +197,16 @@ def test_no_packet_passes_between_two_calls(site: Site, dial: Dial) -> None:
     talk(bob, ann)
 
 
+def test_the_port_of_a_vanished_client_serves_the_next(site: Site, dial: Dial) -> None:
+    old, new, place = Call(site), Call(site), address(site.url)
+    vanished, seat = dial(place, old.seat(old.ann), "udp"), new.seat(new.ann)
+    with TurnClient(place, seat["username"], seat["credential"]) as heir:
+        heir.socket.close()
+        heir.socket = vanished.socket
+        heir.allocate()
+        talk(heir, dial(place, new.seat(new.bob), "udp"))
+
+
 def test_nothing_goes_to_an_address_that_a_client_names(serve: Serve, dial: Dial) -> None:
     server = serve()
     call, place = Call(server.sites[0]), address(server.url)
