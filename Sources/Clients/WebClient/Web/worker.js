@@ -89,8 +89,19 @@ const LAST_WORDS = {
   source: "network",
 };
 
+// A browser that knows routes reads these files without waiting for this script.
+const keptScripts = () => ({
+  condition: {
+    or: Object.keys(FILES)
+      .filter((name) => name.endsWith(".js") && !isOptional(name))
+      .map((pathname) => ({ urlPattern: { baseURL: SCOPE, pathname, search: "" } })),
+  },
+  source: { cacheName: CACHE },
+});
+
 addEventListener("install", (event) => {
-  event.addRoutes?.(LAST_WORDS).catch(markExpected).catch(ignoreExpected);
+  for (const route of [LAST_WORDS, keptScripts()])
+    event.addRoutes?.(route).catch(markExpected).catch(ignoreExpected);
   event.waitUntil(keepFiles());
 });
 addEventListener("activate", (event) => event.waitUntil(dropOldFiles()));
