@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Self
 
+from ports import free_port
 from released_client import request
 from released_versions import CLUSTER_URLS, FIRST_PORT, HERE, ROOT
 
@@ -27,12 +28,6 @@ def run(name: str, *arguments: str | Path) -> str:
     done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode == 0, (command, done.stdout, done.stderr)
     return done.stdout
-
-
-def free_port() -> int:
-    """A loopback port that nobody has."""
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return int(probe.getsockname()[1])
 
 
 def _is_free(port: int) -> bool:

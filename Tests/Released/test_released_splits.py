@@ -8,16 +8,10 @@ from contextlib import ExitStack, suppress
 import pytest
 from make_release import read
 from people import LiveSocket, Site
+from ports import free_port
 from released_answers import differences, stored_reads
 from released_client import User, new_cid, request
-from released_processes import (
-    free_port,
-    require_free_cluster_ports,
-    run,
-    serve,
-    stored_node,
-    unpack,
-)
+from released_processes import require_free_cluster_ports, run, serve, stored_node, unpack
 from released_versions import VERSIONS
 from servers import wait_until
 from zones import meanwhile

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from conftest import Serve
 from people import PASSWORD
+from ports import free_port
 from provider import CLIENT, SECRET, Account, Provider, base64url
 from provider_visits import (
     OFTEN,
@@ -23,7 +24,7 @@ from provider_visits import (
 )
 from proxies import Certificate
 from rooms import Caller, Member
-from servers import Program, Server, free_port, listens, wait_until
+from servers import Program, Server, listens, wait_until
 
 
 class Club:

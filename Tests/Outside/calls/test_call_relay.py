@@ -17,10 +17,11 @@ from urllib.parse import urlsplit
 import pytest
 from conftest import Keep, Serve, StartNodes
 from people import Site, chat
+from ports import free_port
 from proxies import Certificate, Nginx, printed_blocks
 from relays import Relay, Upstream, await_log, metric
 from rooms import Member
-from servers import ROOT, Program, free_port, wait_until
+from servers import ROOT, Program, wait_until
 from turn_client import ALLOCATE, BINDING, Address, Refused, TurnClient, encode, talk
 
 Dial = Callable[..., TurnClient]

@@ -18,8 +18,9 @@ from pathlib import Path
 
 import pytest
 from conftest import Keep, Serve
+from ports import free_port
 from rooms import Member
-from servers import Program, Server, free_port, processor_seconds
+from servers import Program, Server, processor_seconds
 from turn_client import TurnClient
 
 pytestmark = [pytest.mark.slow, pytest.mark.timed]

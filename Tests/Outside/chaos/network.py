@@ -7,8 +7,9 @@ and clients reach every node throughout.
 import asyncio
 import os
 import shutil
-import socket
 import subprocess
+
+from ports import free_port
 
 PEER_PORT = 9080
 CLIENT_PORT = 8080
@@ -181,9 +182,3 @@ class Channel:
     def abort(self):
         for writer in self.writers:
             writer.transport.abort()
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]

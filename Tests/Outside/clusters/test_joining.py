@@ -18,7 +18,8 @@ from joiners import invite
 from keeping import Chat, admin, await_log, back_up, files_in, grep, magpie
 from machine import Machine, own_network
 from people import Site
-from servers import free_port, wait_until
+from ports import free_port
+from servers import wait_until
 from zones import meanwhile, send
 
 OWN_KEY = "own-key.magpie"

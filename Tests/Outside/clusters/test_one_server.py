@@ -11,10 +11,11 @@ from joiners import invite
 from json_socket import JSONSocket
 from keeping import MB, Chat, admin, await_log, magpie
 from people import PASSWORD, Site
+from ports import free_port
 from provider import CLIENT, SECRET, Provider
 from provider_visits import await_checks, await_signed_out, sign_in
 from rooms import Member
-from servers import BINARIES, free_port, wait_until
+from servers import BINARIES, wait_until
 from zones import send
 
 

@@ -8,8 +8,9 @@ from contextlib import closing
 import pytest
 from ailments import Disk, Line
 from keeping import Chat, admin, await_log
+from ports import free_port
 from rooms import Member
-from servers import free_port, wait_until
+from servers import wait_until
 from sharding import chat_in, enlist, spread
 from zones import ZoneNode, meanwhile, send
 

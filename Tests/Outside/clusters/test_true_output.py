@@ -7,7 +7,8 @@ from contextlib import closing
 import pytest
 from ailments import Disk, Line
 from keeping import Chat, admin, await_log
-from servers import free_port, wait_until
+from ports import free_port
+from servers import wait_until
 from sharding import await_plan, enlist, found, spread
 
 

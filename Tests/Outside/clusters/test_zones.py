@@ -12,8 +12,9 @@ import pytest
 from conftest import Keep
 from keeping import Chat, admin, magpie
 from people import LiveSocket, Site
+from ports import free_ports
 from rooms import Member
-from servers import BINARIES, Program, await_acquainted, free_ports, wait_until
+from servers import BINARIES, Program, await_acquainted, wait_until
 from zones import PATIENCE_SECONDS, ZoneNode, Zones, meanwhile, send
 
 PLACEMENT = ["placement", "set", "--survive", "zone", "--leader-region", "eu"]

@@ -19,11 +19,12 @@ from old_clients import PROXY, await_stored, renew_worker, unpack_released_clien
 from pairs import Pair, saved
 from people import Site
 from playwright.sync_api import Browser, expect
+from ports import free_port
 from proxies import Nginx
 from push_service import PushService
 from rooms import Caller
 from screens import Screens
-from servers import Server, free_port, wait_until
+from servers import Server, wait_until
 from swift_user import Device as Program
 from swift_user import go_offline
 from tabs import Tabs, confirm, enter, is_listed, press

@@ -9,9 +9,10 @@ from urllib.parse import quote, unquote
 import pytest
 from conftest import Keep
 from people import Site
+from ports import free_port
 from proxies import Nginx
 from rooms import Member
-from servers import Server, free_port
+from servers import Server
 
 PICTURE = b"\x89PNG\r\n\x1a\nno picture, but bytes"
 

@@ -22,7 +22,7 @@ import apprise
 import requests
 from nodes import Nodes
 from people import Person, Site
-from servers import free_port
+from ports import free_port
 from slack_bolt import Ack, App, Respond, Say
 from slack_bolt.adapter.socket_mode import SocketModeHandler
 from slack_bolt.adapter.wsgi import SlackRequestHandler

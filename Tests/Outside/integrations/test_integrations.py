@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from integrations_story import PARTS, Step, Team
 from nodes import Nodes
+from ports import free_port
 from relays import TOKEN, Relay
-from servers import free_port
 
 STEPS = [step for steps in PARTS.values() for step in steps]
 

@@ -8,9 +8,10 @@ from pathlib import Path
 import pytest
 from conftest import Keep, StartNodes
 from nodes import Node, Nodes, frozen
+from ports import free_port
 from proxies import Certificate, Nginx
 from rooms import Member
-from servers import free_port, wait_until
+from servers import wait_until
 from swift_user import PATIENCE_SECONDS, SwiftUser, texts
 
 TIMED = [pytest.mark.slow, pytest.mark.timed]

@@ -9,8 +9,9 @@ import pytest
 from conftest import Serve, StartNodes
 from people import Answer, Site
 from playwright.sync_api import Browser
+from ports import free_port
 from rooms import Member
-from servers import Cluster, free_port, listens, wait_until
+from servers import Cluster, listens, wait_until
 
 APP = "https://app.example.org"
 USE_THE_API = """async ([server, token]) => {

@@ -7,9 +7,10 @@ import pytest
 from conftest import Keep
 from people import PASSWORD, Person, Site
 from playwright.sync_api import Browser, Page, Request, Route, expect
+from ports import free_port
 from proxies import Certificate, Nginx
 from proxy_blocks import start_proxy
-from servers import Server, free_port
+from servers import Server
 from tabs import begin_with
 
 pytestmark = pytest.mark.slow

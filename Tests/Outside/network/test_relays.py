@@ -23,10 +23,11 @@ from nodes import Node
 from old_clients import PROXY, unpack_released_client
 from people import PASSWORD, Site, chat
 from playwright.sync_api import expect
+from ports import free_port
 from proxies import Certificate, Nginx
 from relays import TOKEN, Relay, Relayed, Upstream, await_log, megabytes, metric, stalled
 from rooms import Caller, Member
-from servers import BINARIES, ROOT, Program, Service, free_port, output, wait_until
+from servers import BINARIES, ROOT, Program, Service, output, wait_until
 from tabs import Tabs, row, sees, write
 from uploads import MB, PIECE, begin, create, loaded, offset_of, patch, send_part
 from websockets.exceptions import ConnectionClosed, InvalidStatus

@@ -8,8 +8,9 @@ import aiohttp
 import pytest
 from conftest import Keep
 from people import PASSWORD, Person, Site
+from ports import free_port
 from proxies import Nginx
-from servers import Server, free_port
+from servers import Server
 
 BEFORE = {
     "sign-in": [("POST", "/v1/sessions")],

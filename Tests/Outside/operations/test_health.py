@@ -5,8 +5,9 @@ import subprocess
 from pathlib import Path
 
 from conftest import Keep, Serve, StartNodes
+from ports import free_port
 from proxies import Certificate
-from servers import BINARIES, Program, Server, free_port, listens, wait_until
+from servers import BINARIES, Program, Server, listens, wait_until
 
 
 def health(*options: str | Path) -> tuple[int, str]:

@@ -15,8 +15,9 @@ from pathlib import Path
 import pytest
 from conftest import Keep, Serve
 from people import Site
+from ports import free_port
 from proxies import Certificate
-from servers import BINARIES, Program, Server, free_port, listens, wait_until
+from servers import BINARIES, Program, Server, listens, wait_until
 
 
 def admin(*arguments: str) -> subprocess.CompletedProcess[str]:

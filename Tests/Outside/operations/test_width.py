@@ -4,7 +4,8 @@ import json
 import subprocess
 
 import pytest
-from servers import BINARIES, ROOT, free_ports
+from ports import free_ports
+from servers import BINARIES, ROOT
 
 TABLE = "Benchmarks/MagpieBench/Width/rows.txt"
 

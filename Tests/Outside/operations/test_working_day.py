@@ -6,7 +6,8 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from servers import BINARIES, free_port
+from ports import free_port
+from servers import BINARIES
 
 # Each needs escapes in JSON or XML, or looks like a part of a frame.
 TEXTS = ['"seq":"7" \\', "<body> & type='error' ]]>", "two\nlines\x01", "grüße 👍", "ok"]

@@ -7,7 +7,7 @@ import threading
 import time
 from pathlib import Path
 
-from servers import free_port
+from ports import free_port
 from zones import ZoneNode
 
 SICK_DISK = """

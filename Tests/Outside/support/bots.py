@@ -12,8 +12,9 @@ from typing import Any, Self
 from urllib.parse import parse_qsl
 
 from people import Site
+from ports import free_port
 from rooms import Caller, Member
-from servers import ROOT, free_port, wait_until
+from servers import ROOT, wait_until
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 

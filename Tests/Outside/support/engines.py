@@ -10,7 +10,8 @@ from typing import Any
 
 from marionette_driver.marionette import Marionette
 from people import Site
-from servers import Program, free_port, listens, wait_until
+from ports import free_port
+from servers import Program, listens, wait_until
 
 ENTER, ARROW_UP, ARROW_DOWN = "\ue007", "\ue013", "\ue015"
 

@@ -16,7 +16,8 @@ from typing import Any, TypeVar
 import aiohttp
 from aiohttp import web
 from people import Site
-from servers import ROOT, free_port
+from ports import free_port
+from servers import ROOT
 
 Json = dict[str, Any]
 Result = TypeVar("Result")

@@ -14,7 +14,8 @@ from typing import Any
 
 from node_process import FAKETIME, NodeProcess
 from people import Site
-from servers import BINARIES, await_acquainted, free_port, listens, wait_until
+from ports import free_port
+from servers import BINARIES, await_acquainted, listens, wait_until
 
 REAL_TIMERS = """
 #include <sys/syscall.h>

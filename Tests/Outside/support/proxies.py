@@ -6,7 +6,8 @@ import ssl
 import subprocess
 from pathlib import Path
 
-from servers import ROOT, Program, free_port
+from ports import free_port
+from servers import ROOT, Program
 
 PAGE = ROOT / "docs" / "operate" / "proxies.md"
 MODULES = Path("/usr/lib/apache2/modules")

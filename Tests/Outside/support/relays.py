@@ -7,7 +7,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from people import Site
-from servers import BINARIES, Program, Server, Service, free_port, wait_until
+from ports import free_port
+from servers import BINARIES, Program, Server, Service, wait_until
 
 TOKEN = secrets.token_hex(32)
 

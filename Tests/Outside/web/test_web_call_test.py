@@ -8,9 +8,9 @@ from chromium import launch
 from conftest import Keep, Serve
 from go_between import COMPLAINTS, GoBetween
 from playwright.sync_api import Browser, expect, sync_playwright
+from ports import free_port
 from rooms import new_operator
 from screens import Screens
-from servers import free_port
 from tabs import Tabs, go_to, press, sees
 
 pytestmark = pytest.mark.slow

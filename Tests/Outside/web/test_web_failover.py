@@ -16,9 +16,10 @@ from media_files import PICTURE
 from nodes import Node, Nodes
 from people import Site
 from playwright.sync_api import Browser, Page, WebSocket, expect, sync_playwright
+from ports import free_port
 from proxies import Certificate, Nginx, filled_in, printed_blocks
 from rooms import Member
-from servers import free_port, wait_until
+from servers import wait_until
 from tabs import NO_NODE, Tabs, confirm, enter, go_to, is_listed, press, row, sees, write
 
 PLAIN_HOST = "node{}.test"

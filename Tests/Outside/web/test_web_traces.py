@@ -10,9 +10,10 @@ from media_files import picture
 from pairs import has_loaded
 from people import Site
 from playwright.sync_api import Browser, expect
+from ports import free_port
 from proxies import Nginx
 from rooms import Caller, Member
-from servers import BINARIES, free_port, wait_until
+from servers import BINARIES, wait_until
 from tabs import Tabs, confirm, enter, go_to, is_listed, press, row, sees
 
 PROXY = """server {{

@@ -10,9 +10,10 @@ from keyholders import Keyholder
 from old_clients import KEPT_APP, PROXY, await_stored, renew_worker, unpack_released_client
 from people import Site
 from playwright.sync_api import expect
+from ports import free_port
 from proxies import Nginx
 from rooms import Member
-from servers import Server, free_port, wait_until
+from servers import Server, wait_until
 from tabs import Tabs, enter, is_listed, press, row, write
 from week import STORED
 
