@@ -387,6 +387,9 @@ def test_a_crash_in_mid_sentence_loses_and_doubles_nothing(
     write(ada, "into the dark")
     expect(ada.locator(".msg.wait").last).to_contain_text("into the dark")
     node.restart()
+    # They leave one after the other, so each has its own time limit.
+    for text in [*words, "into the dark"]:
+        expect(ada.locator(".msg.wait").get_by_text(text, exact=True)).to_have_count(0)
     expect(ada.locator(".msg.wait")).to_have_count(0)
     scroll_until(ben, "into the dark", up=False)  # what he has missed begins above the screen
     ben.type("#text", "tence")
