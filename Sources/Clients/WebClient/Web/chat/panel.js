@@ -40,6 +40,7 @@ export class Panel {
         "deep",
         Boolean(from),
       );
+      $("chat").dataset.panel = name;
       $("details-title").textContent = this.page.title;
       $("people").ariaPressed = String(name === "details");
       if (fields?.isAddressed) leaveMessage();
@@ -67,6 +68,7 @@ export class Panel {
     this.page = null;
     keepThread();
     $("details").hidden = true;
+    delete $("chat").dataset.panel;
     $("people").ariaPressed = "false";
     $("details-body").replaceChildren();
   }

@@ -13,7 +13,7 @@ const MOST_PIXELS = 72;
 const RETURN_MS = 120;
 
 // On a magnified page, a finger must be able to move the view sideways.
-const noteZoom = () => $("entries").classList.toggle("zoomed", visualViewport.scale > 1.01);
+const noteZoom = () => $("chat").classList.toggle("zoomed", visualViewport.scale > 1.01);
 visualViewport.addEventListener("resize", noteZoom);
 noteZoom();
 

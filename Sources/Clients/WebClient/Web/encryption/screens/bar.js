@@ -43,6 +43,7 @@ export class Bar {
     refill(this.#node, [c?.id, shown.map(({ look }) => look)], () =>
       shown.map(({ make }) => make()),
     );
+    $("toast").classList.toggle("high", Boolean(this.#node.querySelector(".guard")));
     if (hadFocus && hasKeyboard && document.activeElement === document.body) $("text").focus();
   }
 
