@@ -12,9 +12,9 @@ import { isLookedAt } from "../parts/front.js";
 import * as Position from "./position.js";
 import { linesOf, logParts } from "./timeline.js";
 
-const AROUND = 12;
+const AROUND = 8;
 const STEP = 4; // entries beyond each edge of the screen, and how many of them one task adds
-const AT_ONCE = 10; // new messages that one task lays out
+const AT_ONCE = 6; // new messages that one task lays out
 const AT_FIRST = 2; // The first such task also compiles the code and lays out the pane.
 const LINE_PIXELS = 38; // of a message of one line
 const READ_PIXELS = 60;
