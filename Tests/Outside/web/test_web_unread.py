@@ -117,6 +117,7 @@ def test_dealing_with_a_mention_reads_nothing_else(team: Team, tabs: Tabs, numbe
         team.shows(one, 0)
     awaits(team, 121)
     page.keyboard.press("Enter")
+    expect(page.locator("#menu")).to_be_visible()  # Until then, "Reply" is one of the tools.
     press(page, "Reply")
     write(page, "On it")
     team.do("send", text="Thanks")
