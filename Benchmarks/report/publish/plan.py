@@ -129,13 +129,16 @@ PARTS = list(dict.fromkeys(command.part for command in COMMANDS))
 
 
 def steps(commands: list[Command], is_trial: bool) -> list[Step]:
-    """All steps in their order. A trial has one round."""
+    """All steps, round by round, so that a slow spell of the machine spoils only one round of a
+    command, and a command that fails does so early. A trial has one round.
+    """
     return [
         Step(
             command,
             number,
             f"{command.words} {command.trial if is_trial else ''}".format(round=number).split(),
         )
+        for number in range(1, 2 if is_trial else max(one.rounds for one in commands) + 1)
         for command in commands
-        for number in range(1, 2 if is_trial else command.rounds + 1)
+        if number <= command.rounds
     ]
