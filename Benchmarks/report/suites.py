@@ -175,14 +175,14 @@ def chat(rows: list[Row]) -> Figures:
 
 
 def day_by_server(rows: list[Row]) -> str:
-    """Whether each server was on time, and for which of them the highest pace may be too low."""
-    found = select(rows, DAY, "on time|p99", "{metric}")
+    """How each server does, and for which of them the highest pace may be too low."""
+    found = select(rows, DAY, "on time|p99|memory|written", "{metric}")
     if not found:
         return ""
     limits = find(rows, DAY, "load generator was the limit").engines
     late = ", ".join(f"`{engine}`" for engine, values in limits.items() if any(values))
     note = f"\n\nThe load generator was the limit in some rounds of:\n{late}." if late else ""
-    return f"At a pace of 20, the servers deliver as follows:\n\n{by_engine(found, centre)}{note}"
+    return f"These are all servers at a pace of 20:\n\n{by_engine(found, centre)}{note}"
 
 
 def width(rows: list[Row]) -> Figures:

@@ -145,14 +145,15 @@ def worst_loss(figures: dict[str, Figures], folder: str) -> str:
         for part, own in figures.items()
         for group in own.groups.values()
         for row in group.rows
-        if row.verdict == "loss"
+        # There the peers write nothing because they free nothing, which would hide a real loss.
+        if row.verdict == "loss" and (row.workload, row.metric) != ("deletes", "kB written")
     ]
     if not losses:
         return ""
     part, row = min(losses, key=lambda loss: loss[1].ratio or 0)
     unit, _, statistic = row.unit.partition(", ")
     return (
-        f"The worst loss is [{subject(part, row)}]({folder}/{part}.md): "
+        f"Where a peer does the same task, the worst loss is [{subject(part, row)}]({folder}/{part}.md): "
         f"{'at the 99th percentile, ' if statistic == 'p99' else ''}"
         f"{centre(row.of())} {unit} against {program(row.peer)}'s {centre(row.of(row.peer))}."
     )

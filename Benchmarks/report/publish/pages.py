@@ -2,6 +2,7 @@
 
 import re
 import textwrap
+from collections import Counter
 from pathlib import Path
 
 from .. import plots, suites
@@ -84,7 +85,7 @@ def contents(figures: dict[str, Figures]) -> Table:
 
 
 def setting(outcomes: list[Outcome]) -> str:
-    """The peers' versions and the commands of a page, and the rounds that were repeated."""
+    """The peers' versions, the commands of a page with their rounds, and which were repeated."""
     if not outcomes:
         return "This page is not measured."
     peers = distinct(
@@ -99,10 +100,12 @@ def setting(outcomes: list[Outcome]) -> str:
         for failure in outcome.failures
     ]
     sentences.append("The first round runs:")
+    rounds = Counter(outcome.command for outcome in outcomes)
     commands = (
         " \\\n        ".join(
-            textwrap.wrap(f"magpie-bench {' '.join(outcome.arguments)}", 90, break_on_hyphens=False)
+            textwrap.wrap(f"magpie-bench {' '.join(outcome.arguments)}", 80, break_on_hyphens=False)
         )
+        + f"    # {rounds[outcome.command]} round{'s' * (rounds[outcome.command] > 1)}"
         for outcome in outcomes
         if outcome.round == 1
     )

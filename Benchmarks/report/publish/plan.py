@@ -20,7 +20,8 @@ class Command:
     seconds: int
     # Some benchmarks go on without a missing peer, which would flatter Magpie.
     peers: tuple[str, ...] = ()
-    rounds: int = 3
+    # Only a comparison needs a spread for its verdict. Those of messages have the most rounds.
+    rounds: int = 1
 
 
 @dataclass(frozen=True)
@@ -43,6 +44,7 @@ COMMANDS = [
         "--scale smoke",
         330,
         ("rocksdb", "rocksdb-tuned", "rocksdb-zstd", "leveldb"),
+        rounds=3,
     ),
     Command(
         "search",
@@ -51,6 +53,7 @@ COMMANDS = [
         "--recompose 4000 --queries 1",
         100,
         ("tantivy", "fts5", "xapian"),
+        rounds=2,
     ),
     Command(
         "search",
@@ -60,6 +63,7 @@ COMMANDS = [
         "--recompose 8000 --queries 1 --write-seconds 1",
         60,
         ("tantivy",),
+        rounds=2,
     ),
     Command(
         "presence",
@@ -68,6 +72,7 @@ COMMANDS = [
         "--users 10000",
         80,
         ("valkey",),
+        rounds=2,
     ),
     Command(
         "files",
@@ -76,6 +81,7 @@ COMMANDS = [
         "--kilobytes 64",
         60,
         ("nginx", "seaweedfs"),
+        rounds=2,
     ),
     Command(
         "replication",
@@ -84,6 +90,7 @@ COMMANDS = [
         "--seconds 0.5 --warm-up 0.2",
         160,
         ("etcd", "nats"),
+        rounds=3,
     ),
     Command(
         "replication",
@@ -100,6 +107,7 @@ COMMANDS = [
         "--rates 100,500 --seconds 0.5 --people 10 --group 20 --idle 200",
         230,
         ("ejabberd", "prosody"),
+        rounds=3,
     ),
     Command(
         "chat",
@@ -108,6 +116,7 @@ COMMANDS = [
         "--company 20 --pace 50 --lowest-pace 50 --highest-pace 200 --seconds 0.5",
         420,
         ("ejabberd", "ejabberd-postgresql", "prosody"),
+        rounds=3,
     ),
     Command(
         "chat",
@@ -120,10 +129,7 @@ COMMANDS = [
     Command("growth", "messages", "growth", "--messages 2500,25000 --window 5000", 100),
     Command("width", "rows", f"width {CORPUS}", "--scales 1,2 --only ^message", 240),
     Command("scale", "nodes", "scale", "--messages 5000", 100),
-    # Counts do not vary as times do.
-    Command(
-        "cost", "counts", f"cost {CORPUS}", "--only batch --encoding json --shards 1", 240, rounds=1
-    ),
+    Command("cost", "counts", f"cost {CORPUS}", "--only batch --encoding json --shards 1", 240),
 ]
 PARTS = list(dict.fromkeys(command.part for command in COMMANDS))
 

@@ -151,13 +151,16 @@ def test_the_working_day_and_the_width_reach_their_pages(checkout):
 
 
 def test_a_loss_reaches_its_page_and_the_readme_and_an_edit_is_noticed(checkout):
+    unequal = records("storage", "deletes", "kB written", "kB", magpie=[900], rocksdb=[1])
+    checkout.write("records-storage", unequal)
     outcome, _ = checkout.publish()
     assert outcome.returncode == 0, outcome.stderr
     page = checkout.trial / "docs/benchmarks/presence.md"
     row = "| refresh, 10 users | 800 | 200 | 0.250 **loss** | ≥ 5 **missed** |"
-    assert row in page.read_text()
+    assert row in page.read_text() and "# 1 round\n" in page.read_text()
+    assert "| 1.00 | 0.001 **loss** |" in page.with_name("storage.md").read_text()
     readme = " ".join((checkout.trial / "README.md").read_text().split())
-    assert "The worst loss is [the cost of tracking who is online]" in readme
+    assert "the worst loss is [the cost of tracking who is online]" in readme
     assert "800 processor ns against Valkey's 200." in readme
     shown = bench(checkout.root, "show", "presence", "--trial").stdout
     assert "10 users: refresh" in shown and "valkey: 1.0." in shown
@@ -222,7 +225,7 @@ def test_other_code_and_other_machines_are_refused_but_documents_may_change(chec
 
 @pytest.fixture
 def measurement(checkout, monkeypatch):
-    """It measures presence in three rounds, on a machine that is quiet unless a test says no."""
+    """It measures presence in two rounds, on a machine that is quiet unless a test says no."""
     monkeypatch.setattr(os, "sync", lambda: None)
     monkeypatch.setattr(machine, "busy_cores", lambda: 0)
     monkeypatch.setattr(machine, "seconds_of_others", lambda: 0)
