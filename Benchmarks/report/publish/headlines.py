@@ -145,7 +145,7 @@ def worst_loss(figures: dict[str, Figures], folder: str) -> str:
         for part, own in figures.items()
         for group in own.groups.values()
         for row in group.rows
-        # There the peers write nothing because they free nothing, which would hide a real loss.
+        # After deletes the peers write nothing because they free nothing, so the task differs.
         if row.verdict == "loss" and (row.workload, row.metric) != ("deletes", "kB written")
     ]
     if not losses:
@@ -153,7 +153,8 @@ def worst_loss(figures: dict[str, Figures], folder: str) -> str:
     part, row = min(losses, key=lambda loss: loss[1].ratio or 0)
     unit, _, statistic = row.unit.partition(", ")
     return (
-        f"Where a peer does the same task, the worst loss is [{subject(part, row)}]({folder}/{part}.md): "
+        f"Where a peer does the same task, the worst loss is "
+        f"[{subject(part, row)}]({folder}/{part}.md): "
         f"{'at the 99th percentile, ' if statistic == 'p99' else ''}"
         f"{centre(row.of())} {unit} against {program(row.peer)}'s {centre(row.of(row.peer))}."
     )

@@ -20,7 +20,7 @@ class Command:
     seconds: int
     # Some benchmarks go on without a missing peer, which would flatter Magpie.
     peers: tuple[str, ...] = ()
-    # Only a comparison needs a spread for its verdict. Those of messages have the most rounds.
+    # More rounds make figures surer, but the whole plan must take under three hours on slow cores.
     rounds: int = 1
 
 
